@@ -43,9 +43,9 @@ public final class ConfigAdmission {
     /** A node of an earlier release would take them for errors, and stop the mirror. */
     private static final Map<MirrorKey, Feature> GATED_KEYS = new EnumMap<>(Map.of(
             MirrorKey.FAILOVER_CONSISTENT,
-            Feature.FORMAT_8,
+            Feature.FAILOVER_OPTIONS,
             MirrorKey.CUT_STALL,
-            Feature.FORMAT_8,
+            Feature.FAILOVER_OPTIONS,
             MirrorKey.FAILOVER_MODE,
             Feature.STORED_FAILOVER,
             MirrorKey.FAILOVER_GAP,

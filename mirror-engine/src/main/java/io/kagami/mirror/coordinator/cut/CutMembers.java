@@ -7,17 +7,16 @@ import io.kagami.mirror.coordinator.cut.core.CutTracker;
 import io.kagami.mirror.coordinator.cut.core.TrackedTopics;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.core.cut.TopicStanding;
 import io.kagami.mirror.core.cut.TopicStanding.Place;
+import io.kagami.mirror.core.cut.TopicStanding;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
-import io.kagami.protocol.Causes;
+import io.kagami.mirror.source.TopicListing;
 import io.kagami.protocol.client.ClusterMetadata;
-import io.kagami.protocol.client.UnusableListing;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -136,8 +135,7 @@ final class CutMembers {
         return names;
     }
 
-    /** @param names null for all topics */
-    static CompletableFuture<ClusterMetadata> metadata(SourceCluster source, Collection<String> names) {
+    private static CompletableFuture<ClusterMetadata> metadata(SourceCluster source, Collection<String> names) {
         return Stages.of(result -> source.metadata(names, result::complete, result::completeExceptionally));
     }
 
@@ -297,22 +295,10 @@ final class CutMembers {
         }
         List<String> include = current.getOrDefault(MirrorKey.TOPICS_INCLUDE, List.of());
         List<String> exclude = current.getOrDefault(MirrorKey.TOPICS_EXCLUDE, List.of(TopicSelector.EXCLUDE_DEFAULT));
-        return metadata(source, mirror.config().includesPatterns() ? null : include)
-                .thenApply(listing -> new NewTopics(
-                        include,
-                        exclude,
-                        Stream.concat(
-                                        listing.topics().keySet().stream()
-                                                .filter(name -> !lacks(listing, name)
-                                                        && !members.containsKey(name)
-                                                        && !newTopics.contains(name)),
-                                        missed.keySet().stream())
-                                .toList()))
-                .exceptionallyCompose(failure -> Causes.of(failure) instanceof UnusableListing
-                        ? CompletableFuture.completedFuture(NewTopics.NONE)
-                        : CompletableFuture.failedFuture(failure))
-                .thenAccept(next -> {
-                    newTopics = next;
+        return TopicListing.read(mirror, source, List.of()).thenAccept(listing -> {
+            Stream<String> older = listing.metadata().topics().keySet().stream()
+                .filter(name -> !lacks(listing.metadata(), name) && !members.containsKey(name) && !newTopics.contains(name));
+            newTopics = listing.extent() == TopicListing.Extent.INCOMPLETE ? NewTopics.NONE : new NewTopics(include, exclude, Stream.concat(older, missed.keySet().stream()).toList());
                     filters = current;
                     listAtMs = mirror.executor().elapsedMs() + LISTING_MS;
                 });

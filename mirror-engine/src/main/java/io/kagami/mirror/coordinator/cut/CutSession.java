@@ -18,8 +18,9 @@ import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
-import io.kagami.mirror.source.SourceLogs;
 import io.kagami.mirror.source.SourceLogs.Offset;
+import io.kagami.mirror.source.SourceLogs;
+import io.kagami.mirror.source.SourceOffsets;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.mirror.sync.offsets.CommitTail;
 import io.kagami.protocol.Causes;
@@ -55,8 +56,8 @@ import org.apache.kafka.common.protocol.Errors;
  * mirror's loop only.
  */
 final class CutSession {
-    /** About 50 MB. */
-    static final long ENTRIES_MAX = 150_000;
+    /** The waiting transactions share the limit of the group offsets. */
+    static final long ENTRIES_MAX = SourceOffsets.ENTRIES_MAX;
 
     /** The time between a barrier and the scan, in which a mirror that is caught up passes the barrier. */
     private static final long SETTLE_MS = 150;

@@ -7,6 +7,7 @@ import io.kagami.mirror.coordinator.cut.core.Copying;
 import io.kagami.mirror.coordinator.cut.core.TrackedTopics;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.source.SourceLogs;
+import io.kagami.mirror.source.SourceOffsets;
 import io.kagami.protocol.client.admin.OffsetQuery;
 import java.util.ArrayList;
 import java.util.HashSet;

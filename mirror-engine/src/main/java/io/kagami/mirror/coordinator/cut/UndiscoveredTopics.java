@@ -4,14 +4,10 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
-import io.kagami.protocol.Causes;
-import io.kagami.protocol.client.ClusterMetadata;
-import io.kagami.protocol.client.UnusableListing;
+import io.kagami.mirror.source.TopicListing;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /** Finds the source's topics and partitions that the mirror should have, and that a tracker lacks. Used on the mirror's loop only. */
@@ -41,30 +37,20 @@ final class UndiscoveredTopics {
                 && mirror.executor().elapsedMs() >= requestedAtMs + (needed ? pauseMs : PAUSE_MAX_MS);
     }
 
-    /** Without a usable listing, it reads the named topics, as the discovery does. */
     CompletableFuture<Void> read() {
         long nowMs = mirror.executor().elapsedMs();
-        Set<String> names = new TreeSet<>(mirror.config().includedNames());
-        CutScope.mirrored(mirror).forEach(topic -> names.add(topic.name()));
-        return CutMembers.metadata(source, mirror.config().includesPatterns() ? null : names)
-                .thenAccept(metadata -> onMetadata(metadata, nowMs))
-                .exceptionallyCompose(failure -> Causes.of(failure) instanceof UnusableListing
-                        ? CutMembers.metadata(source, names).thenAccept(metadata -> {
-                            onMetadata(metadata, nowMs);
-                            pauseMs = PAUSE_MAX_MS;
-                        })
-                        : CompletableFuture.failedFuture(failure));
+        return TopicListing.read(mirror, source, CutScope.mirrored(mirror)).thenAccept(listing -> onListing(listing, nowMs));
     }
 
-    private void onMetadata(ClusterMetadata metadata, long atMs) {
+    private void onListing(TopicListing listing, long atMs) {
         if (atMs < requestedAtMs) {
             return;
         }
         requestedAtMs = atMs;
-        pauseMs = 0;
+        pauseMs = listing.extent() == TopicListing.Extent.INCOMPLETE ? PAUSE_MAX_MS : 0;
         counts.clear();
-        for (String name : SourceCluster.userTopics(metadata)) {
-            int partitions = metadata.topics().get(name).partitions().size();
+        for (String name : SourceCluster.userTopics(listing.metadata())) {
+            int partitions = listing.metadata().topics().get(name).partitions().size();
             pauseMs = Math.min(pauseMs + PAUSE_MS_PER_PARTITION * partitions, PAUSE_MAX_MS);
             if (mirror.covers(name)) {
                 counts.put(name, partitions);

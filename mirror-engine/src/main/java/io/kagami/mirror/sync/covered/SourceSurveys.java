@@ -7,15 +7,13 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.source.TopicListing;
 import io.kagami.mirror.sync.core.SourceSurvey;
 import io.kagami.protocol.client.ClusterMetadata;
-import io.kagami.protocol.client.UnusableListing;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -25,32 +23,14 @@ import org.apache.kafka.common.protocol.Errors;
 record SourceSurveys(MirrorContext mirror, SourceCluster source) {
     /** Completes with {@link SourceSurvey#FAILED} without the source's metadata, which {@link SourceCluster} reports itself. */
     CompletableFuture<SourceSurvey> read(List<LocalTopic> topics, long atMs) {
-        return Stages.of(result -> request(topics, mirror.config().includesPatterns(), atMs, result));
+        return Stages.of(result -> mirror.whenDone(TopicListing.read(mirror, source, topics), listing -> readEnds(topics, listing, atMs, result), failure -> result.complete(SourceSurvey.FAILED)));
     }
 
-    private void request(List<LocalTopic> topics, boolean listed, long atMs, CompletableFuture<SourceSurvey> result) {
-        Set<String> names = new TreeSet<>(mirror.config().includedNames());
-        topics.forEach(topic -> names.add(topic.name()));
-        source.metadata(
-                listed ? null : names, metadata -> readEnds(topics, metadata, listed, atMs, result), failure -> {
-                    if (listed && failure instanceof UnusableListing) {
-                        request(topics, false, atMs, result);
-                    } else {
-                        result.complete(SourceSurvey.FAILED);
-                    }
-                });
-    }
-
-    private void readEnds(
-            List<LocalTopic> topics,
-            ClusterMetadata metadata,
-            boolean listed,
-            long atMs,
-            CompletableFuture<SourceSurvey> result) {
+    private void readEnds(List<LocalTopic> topics, TopicListing listing, long atMs, CompletableFuture<SourceSurvey> result) {
         Map<String, LocalTopic> local = topics.stream().collect(Collectors.toMap(LocalTopic::name, topic -> topic));
         Map<String, Integer> counts = new HashMap<>();
         List<SourceKey> keys = new ArrayList<>(SourceKey.of(topics));
-        for (ClusterMetadata.Topic found : metadata.topics().values()) {
+        for (ClusterMetadata.Topic found : listing.metadata().topics().values()) {
             LocalTopic copy = local.get(found.name());
             if (found.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()
                     || (copy != null && !source.same(SourceKey.of(copy, 0)))) {
@@ -70,7 +50,7 @@ record SourceSurveys(MirrorContext mirror, SourceCluster source) {
         EndOffsets.read(source, keys, read -> {
             Map<PartitionName, Long> ends = new HashMap<>();
             read.forEach((key, end) -> ends.put(new PartitionName(key.topic(), key.partition()), end.offset()));
-            result.complete(new SourceSurvey(atMs, listed, counts, ends));
+            result.complete(new SourceSurvey(atMs, listing.extent() == TopicListing.Extent.ALL, counts, ends));
         });
     }
 }

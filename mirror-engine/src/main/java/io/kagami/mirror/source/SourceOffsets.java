@@ -1,4 +1,4 @@
-package io.kagami.mirror.coordinator.cut;
+package io.kagami.mirror.source;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.PartitionName;
@@ -6,8 +6,6 @@ import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.source.SourceCluster;
-import io.kagami.mirror.source.SourceGroups;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
@@ -20,6 +18,9 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** One read of the source's committed offsets that succeeds only if it is complete. It completes with the denied groups. Used on the mirror's loop only. */
 public final class SourceOffsets implements SourceGroups.Reader {
+    /** About 50 MB in the receiver. */
+    public static final long ENTRIES_MAX = 150_000;
+
     public interface Receiver {
         /** @param pending the partitions whose offsets an unfinished commit withholds */
         void accept(String group, Map<PartitionName, GroupPosition> committed, Set<PartitionName> pending);
@@ -36,7 +37,7 @@ public final class SourceOffsets implements SourceGroups.Reader {
     }
 
     /** Reads the listed groups and the named ones, as far as the mirror selects them. */
-    static CompletableFuture<Set<String>> readAll(
+    public static CompletableFuture<Set<String>> readAll(
             MirrorContext mirror,
             SourceCluster source,
             Set<String> named,
@@ -74,7 +75,7 @@ public final class SourceOffsets implements SourceGroups.Reader {
                     .forEach(error -> onProblem(
                             "an offset of group " + Printable.of(group) + " cannot be read: " + error.name()));
             entries += offsets.committed().size();
-            if (entries <= CutSession.ENTRIES_MAX) {
+            if (entries <= ENTRIES_MAX) {
                 receiver.accept(group, offsets.committed(), offsets.errors().keySet());
             }
         });
@@ -85,7 +86,7 @@ public final class SourceOffsets implements SourceGroups.Reader {
     @Override
     public boolean admits(String group) {
         entries += 1 + group.length() / 256;
-        return entries <= CutSession.ENTRIES_MAX;
+        return entries <= ENTRIES_MAX;
     }
 
     @Override
@@ -100,7 +101,7 @@ public final class SourceOffsets implements SourceGroups.Reader {
 
     @Override
     public void onEnd(Map<String, SourceGroups.Unsupported> unsupported, boolean complete) {
-        if (entries > CutSession.ENTRIES_MAX) {
+        if (entries > ENTRIES_MAX) {
             result.completeExceptionally(new Halt(StatusCode.CUT_TOO_LARGE.of()));
         } else if (problem != null) {
             result.completeExceptionally(new Refused(Errors.COORDINATOR_NOT_AVAILABLE.code(), problem));
