@@ -41,13 +41,14 @@ public enum StatusCode {
     CUT_FAILED("the cut cannot be read from the source or stored: {reason}"),
     CUT_WAITS_FOR_TOPICS("the cut waits until these partitions are mirrored: {partitions}"),
     CUT_WAITS_FOR_RECORDS("the cut waits for the records of {partitions}"),
-    CUT_WAITS_FOR_TRANSACTIONS("the cut waits for open transactions in {partitions}"),
+    CUT_WAITS_FOR_TRANSACTIONS("the cut waits for open transactions in {partitions}", Remedy.FIND_HANGING),
     CUT_WAITS_FOR_PAUSE(
             "the cut cannot count the commits of these transactional IDs before they pause: {transactionalIds}",
             Remedy.UPGRADE_TRANSACTIONS),
     CUT_WAITS_FOR_COMMITS("the cut waits for the markers or the input of these transactional IDs: {transactionalIds}"),
     CUT_OMITS_TOPICS(
             "these topics are outside the cut, so they fail over as they are, with their latest group offsets: {names}"),
+    CUT_INCOMPLETE("a failover can tear transactions until these topics have joined the cut: {names}<; {reason}>"),
     CUT_TOPICS_TORN(
             "transactions that used these topics can be torn, because the cut is reached without them: {names}"),
     CUT_TOPICS_BEHIND(

@@ -1,6 +1,7 @@
 package io.kagami.mirror.coordinator.cut;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.loop.Flow;
@@ -114,6 +115,25 @@ public final class ConsistentCuts {
                 stored.ageMs(),
                 stored.header().orElseThrow().counted(),
                 Stream.concat(omitted.stream(), obstacle.stream()).toList());
+    }
+
+    /** Present if these topics have transactions, while a topic with transactions has yet to join the stored cut. A deleted one never joins. */
+    public Optional<Notice> incomplete(List<LocalTopic> topics) {
+        Set<String> selected = Set.copyOf(CutSelection.names(topics));
+        List<String> outside = CutScope.mirrored(mirror).stream()
+                .filter(this::isOmitted)
+                .map(LocalTopic::name)
+                .filter(name -> keeper.isTransactional(name) && (selected.contains(name) || !keeper.isGone(name)))
+                .toList();
+        if (outside.isEmpty() || selected.stream().noneMatch(keeper::isTransactional)) {
+            return Optional.empty();
+        }
+        Optional<Notice> cause = keeper.entryObstacle(
+                outside.stream().filter(name -> !keeper.isGone(name)).toList());
+        return Optional.of(StatusCode.CUT_INCOMPLETE
+                .of(Texts.some(outside))
+                .with("reason", cause.map(Notice::text).orElse(null))
+                .causedBy(cause.stream().toList()));
     }
 
     private boolean isOmitted(LocalTopic topic) {

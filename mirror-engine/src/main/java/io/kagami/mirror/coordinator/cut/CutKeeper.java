@@ -282,6 +282,8 @@ final class CutKeeper {
     }
 
     private CompletableFuture<Void> store(CutSession current) {
+        // A start or a restore changes its topics one by one, and the session may have begun between two of them.
+        outdated |= stored.header().isEmpty() && current.members().hasLateTopics();
         boolean whole = !continued;
         ToLongFunction<PartitionName> starts = current.tracker().sourceStarts();
         Optional<ProvenCut> cut =
@@ -485,6 +487,24 @@ final class CutKeeper {
         Notice cause = source.isReachable() ? failed : lost;
         return Optional.ofNullable(halted).or(() -> Optional.ofNullable(cause)).or(() -> Optional.ofNullable(session)
                 .flatMap(CutSession::obstacle));
+    }
+
+    /** Whether the session has found the topic deleted or recreated on the source. */
+    boolean isGone(String topic) {
+        return session != null && session.members().isGone(topic);
+    }
+
+    /** Includes the transactions that the session has seen since the stored cut. */
+    boolean isTransactional(String topic) {
+        return stored.isTransactional(topic)
+                || (session != null && session.tracker().topics().hasTransactions(topic));
+    }
+
+    /** Why these topics have not entered the cut, if that is known. */
+    Optional<Notice> entryObstacle(List<String> topics) {
+        return Optional.ofNullable(session)
+                .flatMap(current -> current.entryObstacle(topics))
+                .or(this::obstacle);
     }
 
     void close() {

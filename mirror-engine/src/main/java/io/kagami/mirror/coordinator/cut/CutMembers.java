@@ -7,8 +7,8 @@ import io.kagami.mirror.coordinator.cut.core.CutTracker;
 import io.kagami.mirror.coordinator.cut.core.TrackedTopics;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.core.cut.TopicStanding.Place;
 import io.kagami.mirror.core.cut.TopicStanding;
+import io.kagami.mirror.core.cut.TopicStanding.Place;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.InternalRecords;
@@ -78,6 +78,7 @@ final class CutMembers {
     private long listAtMs;
     private long refreshAtMs;
     private boolean comparing;
+    private boolean hasLateTopics;
 
     private CutMembers(
             MirrorContext mirror,
@@ -180,6 +181,15 @@ final class CutMembers {
 
     Copying copying(String topic) {
         return members.get(topic).copying;
+    }
+
+    boolean isGone(String topic) {
+        return members.containsKey(topic) && copying(topic) == Copying.GONE;
+    }
+
+    /** Whether an older topic has been started or restored since the tracker was created. */
+    boolean hasLateTopics() {
+        return hasLateTopics;
     }
 
     /** Commits wait only for those partitions of a topic that the source adds after it has entered. */
@@ -297,11 +307,18 @@ final class CutMembers {
         List<String> exclude = current.getOrDefault(MirrorKey.TOPICS_EXCLUDE, List.of(TopicSelector.EXCLUDE_DEFAULT));
         return TopicListing.read(mirror, source, List.of()).thenAccept(listing -> {
             Stream<String> older = listing.metadata().topics().keySet().stream()
-                .filter(name -> !lacks(listing.metadata(), name) && !members.containsKey(name) && !newTopics.contains(name));
-            newTopics = listing.extent() == TopicListing.Extent.INCOMPLETE ? NewTopics.NONE : new NewTopics(include, exclude, Stream.concat(older, missed.keySet().stream()).toList());
-                    filters = current;
-                    listAtMs = mirror.executor().elapsedMs() + LISTING_MS;
-                });
+                    .filter(name -> !lacks(listing.metadata(), name)
+                            && !members.containsKey(name)
+                            && !newTopics.contains(name));
+            newTopics = listing.extent() == TopicListing.Extent.INCOMPLETE
+                    ? NewTopics.NONE
+                    : new NewTopics(
+                            include,
+                            exclude,
+                            Stream.concat(older, missed.keySet().stream()).toList());
+            filters = current;
+            listAtMs = mirror.executor().elapsedMs() + LISTING_MS;
+        });
     }
 
     private void apply(List<LocalTopic> topics, ClusterMetadata metadata) {
@@ -350,6 +367,7 @@ final class CutMembers {
             added.add(topic.name());
         } else {
             tracked.addOutside(topic.name(), topic.partitions());
+            hasLateTopics = true;
         }
         return new Member(topic);
     }

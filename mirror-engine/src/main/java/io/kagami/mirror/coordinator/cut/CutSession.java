@@ -4,6 +4,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.cut.core.Bookmark;
 import io.kagami.mirror.coordinator.cut.core.Copying;
+import io.kagami.mirror.coordinator.cut.core.CutObstacle;
 import io.kagami.mirror.coordinator.cut.core.CutTracker;
 import io.kagami.mirror.coordinator.cut.core.SourceEnds;
 import io.kagami.mirror.core.Cuts;
@@ -18,8 +19,8 @@ import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
-import io.kagami.mirror.source.SourceLogs.Offset;
 import io.kagami.mirror.source.SourceLogs;
+import io.kagami.mirror.source.SourceLogs.Offset;
 import io.kagami.mirror.source.SourceOffsets;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.mirror.sync.offsets.CommitTail;
@@ -408,7 +409,15 @@ final class CutSession {
     }
 
     Optional<Notice> obstacle() {
-        return tracker.obstacle().map(found -> found.code().of(Texts.named(found.names(), Printable::of)));
+        return tracker.obstacle().map(CutSession::notice);
+    }
+
+    Optional<Notice> entryObstacle(List<String> topics) {
+        return entries.problem().or(() -> tracker.topics().entryObstacle(topics).map(CutSession::notice));
+    }
+
+    private static Notice notice(CutObstacle obstacle) {
+        return obstacle.code().of(Texts.named(obstacle.names(), Printable::of));
     }
 
     private CompletableFuture<Map<PartitionName, Offset>> list(List<PartitionName> some, OffsetQuery query) {

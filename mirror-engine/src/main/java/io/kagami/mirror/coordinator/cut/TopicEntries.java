@@ -9,24 +9,24 @@ import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.source.SourceLogs;
 import io.kagami.mirror.source.SourceOffsets;
 import io.kagami.protocol.client.admin.OffsetQuery;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Takes the topics that are outside a cut into it, once they have caught up. The holds and the groups' offsets are fetched beside the rounds, which
  * therefore wait for neither. Used on the mirror's loop only.
  */
 final class TopicEntries {
-    private static final Logger LOG = LoggerFactory.getLogger(TopicEntries.class);
     private static final long RETRY_MS = 2_000;
 
     /** Has all brokers confirm the present holds, and then reads the groups' offsets in the partitions. */
@@ -46,6 +46,7 @@ final class TopicEntries {
     private Runnable finish = () -> {};
 
     private long retryAtMs = Long.MIN_VALUE;
+    private Notice problem;
 
     TopicEntries(MirrorContext mirror, CutMembers members, SourceLogs sourceLogs, Preparation preparation) {
         this.mirror = mirror;
@@ -75,6 +76,11 @@ final class TopicEntries {
         return members.refresh()
                 .thenCompose(refreshed -> enter(topics(members::canEnter), piecesFrom))
                 .thenRun(this::prepare);
+    }
+
+    /** Why the last preparation has failed, while it is retried. */
+    Optional<Notice> problem() {
+        return Optional.ofNullable(problem);
     }
 
     private List<Topic> topics(Predicate<String> which) {
@@ -114,6 +120,7 @@ final class TopicEntries {
                         due.contains(name) && !tracked.isOutside(name) && members.copying(name) != Copying.GONE);
         due.clear();
         if (topics.isEmpty()) {
+            problem = null;
             return;
         }
         Set<String> names = topics.stream().map(Topic::name).collect(Collectors.toSet());
@@ -124,14 +131,12 @@ final class TopicEntries {
                         Set.copyOf(partitions(topics)),
                         (group, committed, pending) -> results.add(() -> tracked.onFetched(group, committed, pending))),
                 done -> finish = () -> {
+                    problem = null;
                     results.forEach(Runnable::run);
                     topics(names::contains).forEach(topic -> tracked.onPrepared(topic.name()));
                 },
                 failure -> {
-                    LOG.atDebug()
-                            .addKeyValue("mirror", mirror.name())
-                            .addKeyValue("reason", Texts.reason(failure))
-                            .log("Cannot prepare topics for the consistent cut; retrying");
+                    problem = StatusCode.CUT_FAILED.of(Texts.reason(failure));
                     retryAtMs = mirror.executor().elapsedMs() + RETRY_MS;
                     finish = () -> due.addAll(names);
                 });

@@ -39,7 +39,8 @@ final class UndiscoveredTopics {
 
     CompletableFuture<Void> read() {
         long nowMs = mirror.executor().elapsedMs();
-        return TopicListing.read(mirror, source, CutScope.mirrored(mirror)).thenAccept(listing -> onListing(listing, nowMs));
+        return TopicListing.read(mirror, source, CutScope.mirrored(mirror))
+                .thenAccept(listing -> onListing(listing, nowMs));
     }
 
     private void onListing(TopicListing listing, long atMs) {

@@ -23,10 +23,14 @@ import org.apache.kafka.common.protocol.Errors;
 record SourceSurveys(MirrorContext mirror, SourceCluster source) {
     /** Completes with {@link SourceSurvey#FAILED} without the source's metadata, which {@link SourceCluster} reports itself. */
     CompletableFuture<SourceSurvey> read(List<LocalTopic> topics, long atMs) {
-        return Stages.of(result -> mirror.whenDone(TopicListing.read(mirror, source, topics), listing -> readEnds(topics, listing, atMs, result), failure -> result.complete(SourceSurvey.FAILED)));
+        return Stages.of(result -> mirror.whenDone(
+                TopicListing.read(mirror, source, topics),
+                listing -> readEnds(topics, listing, atMs, result),
+                failure -> result.complete(SourceSurvey.FAILED)));
     }
 
-    private void readEnds(List<LocalTopic> topics, TopicListing listing, long atMs, CompletableFuture<SourceSurvey> result) {
+    private void readEnds(
+            List<LocalTopic> topics, TopicListing listing, long atMs, CompletableFuture<SourceSurvey> result) {
         Map<String, LocalTopic> local = topics.stream().collect(Collectors.toMap(LocalTopic::name, topic -> topic));
         Map<String, Integer> counts = new HashMap<>();
         List<SourceKey> keys = new ArrayList<>(SourceKey.of(topics));

@@ -154,6 +154,11 @@ final class CutOffsets {
         return unfetched.isEmpty() && pending.stream().map(Key::at).noneMatch(partitions);
     }
 
+    /** Whether an unfinished commit withholds an offset in the topic. */
+    boolean isPending(String topic) {
+        return pending.stream().anyMatch(key -> key.at().topic().equals(topic));
+    }
+
     /** 0 if the group has none. */
     long offset(Key key) {
         Write kept = rows.getOrDefault(new Row(key.group(), key.at().topic()), Map.of())

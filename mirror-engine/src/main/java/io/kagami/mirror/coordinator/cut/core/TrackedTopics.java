@@ -8,6 +8,7 @@ import io.kagami.mirror.core.cut.TopicStanding;
 import io.kagami.mirror.core.cut.TopicStanding.Place;
 import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.ports.InternalRecords;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
@@ -16,9 +17,11 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The topics of a {@link CutTracker}, which join and leave while it runs. Leaving is always safe: it removes conditions from the rules, and the cut
@@ -230,6 +233,35 @@ public final class TrackedTopics {
                 onChanged(topic);
             }
         }
+    }
+
+    /** Whether a transaction was seen to use the topic, or withholds one of its offsets. */
+    public boolean hasTransactions(String name) {
+        return topics.containsKey(name) && (topics.get(name).isTransactional() || offsets.isPending(name));
+    }
+
+    /** The first cause in these topics that keeps them from entering, or none. */
+    public Optional<CutObstacle> entryObstacle(List<String> names) {
+        List<TrackedLog> waiting = names.stream()
+                .filter(topics::containsKey)
+                .flatMap(name -> topics.get(name).logs.stream())
+                .toList();
+        Stream<TrackedLog> lagging = waiting.stream()
+                .filter(log -> log.topic().isOutside() ? !log.isCaughtUp() : log.scannedOffset() < floorOffset(log));
+        Stream<TrackedLog> open = waiting.stream().filter(log -> log.isOpenBelow(floorOffset(log)));
+        Stream<String> pending =
+                names.stream().anyMatch(offsets::isPending) ? Stream.of(InternalRecords.OFFSETS_TOPIC) : Stream.empty();
+        return Stream.of(
+                        CutObstacle.of(StatusCode.CUT_WAITS_FOR_RECORDS, lagging),
+                        CutObstacle.of(StatusCode.CUT_WAITS_FOR_TRANSACTIONS, Stream.concat(open, pending)))
+                .filter(obstacle -> !obstacle.names().isEmpty())
+                .findFirst();
+    }
+
+    /** 0 unless a doubt about the log has a floor. */
+    private long floorOffset(TrackedLog log) {
+        Doubt doubt = doubts.get(log);
+        return doubt == null || doubt.floor() == null ? 0 : doubt.floor().end(log);
     }
 
     /** See {@link CutTracker#takeCut}. */
