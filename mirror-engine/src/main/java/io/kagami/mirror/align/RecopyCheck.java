@@ -10,6 +10,8 @@ import io.kagami.mirror.align.DivergenceFinder.Found;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.config.RetentionRules;
+import io.kagami.mirror.core.config.SourceRetention;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.LossLedger.Wait;
@@ -125,7 +127,7 @@ final class RecopyCheck {
         retention.afterRestore(topic, restored -> then.accept(restored.kept().deleted()), failed);
     }
 
-    /** Finds the mirrored offsets that both clusters have deleted since the failover, unless retention or an ordinary purge explains that. */
+    /** Finds the mirrored offsets that both clusters have deleted since the failover, unless they are known to be expired or purged. */
     void findLost(Log log, Consumer<Optional<TruncationPreview.Recopy>> then, Consumer<String> failed) {
         Long from = log.stop().startOffset();
         long end = Math.min(
@@ -141,27 +143,28 @@ final class RecopyCheck {
                 Optional.of(new TruncationPreview.Recopy(log.id().partition(), RecopyReason.LOST, from, end));
         retention.afterRestore(
                 log.id().topic(),
-                restored -> {
-                    if (wouldHaveKept(restored)) {
-                        then.accept(lost);
-                    } else {
-                        mirror.onLoop(
-                                deletions.passesGroup(new DeletionCheck.Deletion(log.id(), from, end, -1)),
-                                passes -> then.accept(passes ? lost : Optional.empty()),
-                                failure ->
-                                        failed.accept("the source's groups cannot be read: " + Texts.reason(failure)));
-                    }
-                },
+                restored -> mirror.onLoop(
+                        Flow.attempt(() ->
+                                wouldBeDeleted(log, new DeletionCheck.Deletion(log.id(), from, end, -1), restored)),
+                        deleted -> then.accept(deleted ? Optional.empty() : lost),
+                        failure -> failed.accept("the deleted records cannot be checked: " + Texts.reason(failure))),
                 failed);
     }
 
-    /** A retention limit of the destination's own routinely expires records that the source no longer has. */
-    private static boolean wouldHaveKept(RetentionCheck.Restored restored) {
+    /** A topic with a hold or with a retention of its own follows no purge of the source. */
+    private CompletableFuture<Boolean> wouldBeDeleted(
+            Log log, DeletionCheck.Deletion deletion, RetentionCheck.Restored restored) {
         DestinationConfigs configs = restored.configs();
-        boolean limited = Long.parseLong(configs.value("retention.ms")) >= 0
-                || Long.parseLong(configs.value("retention.bytes")) >= 0;
-        return !configs.value("cleanup.policy").contains("delete")
-                || (restored.kept().deleted() && !(limited && RetentionRules.hasOwnRetention(configs)));
+        if (!configs.value("cleanup.policy").contains("delete")) {
+            return CompletableFuture.completedFuture(false);
+        }
+        SourceRetention limits = new SourceRetention(
+                Long.parseLong(configs.value("retention.ms")), Long.parseLong(configs.value("retention.bytes")));
+        return new ExpiryCheck(mirror, source, log, limits)
+                .isExpiredBelow(deletion.endOffset())
+                .thenCompose(expired -> expired || restored.kept().deleted()
+                        ? CompletableFuture.completedFuture(expired)
+                        : deletions.isConsumed(deletion));
     }
 
     private void checkLedger(Log log, Consumer<Optional<RecopyReason>> then, Consumer<String> failed) {

@@ -25,8 +25,9 @@ final class CurrentOffsets {
     /**
      * @param current the groups for which the source has responded; the others have their synced offsets
      * @param complete false if a later read may find more
+     * @param consumedOffset the lowest offset of these groups on either cluster, or -1 if the source has none
      */
-    record Groups(Map<String, Long> offsets, Set<String> current, boolean complete) {}
+    record Groups(Map<String, Long> offsets, Set<String> current, boolean complete, long consumedOffset) {}
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -54,7 +55,8 @@ final class CurrentOffsets {
             busy = true;
             mirror.executor().post(this::startNext);
         }
-        return read.done.thenApply(complete -> new Groups(read.offsets.get(partition), read.current, complete));
+        return read.done.thenApply(complete ->
+                new Groups(read.offsets.get(partition), read.current, complete, read.consumedOffset(partition)));
     }
 
     private void startNext() {
@@ -71,6 +73,7 @@ final class CurrentOffsets {
         private final Map<PartitionName, Map<String, Long>> offsets = new HashMap<>();
         private final CompletableFuture<Boolean> done = new CompletableFuture<>();
         private final Map<PartitionName, Long> startOffsets = new HashMap<>();
+        private final Map<PartitionName, Long> lowestOnSource = new HashMap<>();
         private final Set<String> current = new HashSet<>();
         private Map<String, Standing> onDestination = Map.of();
         private boolean listed;
@@ -107,6 +110,15 @@ final class CurrentOffsets {
             }
         }
 
+        /** A consumer that a deletion has passed resets its offset, so the other cluster's offset counts too. */
+        long consumedOffset(PartitionName partition) {
+            return offsets.get(partition).keySet().stream()
+                    .mapToLong(group ->
+                            onDestination.getOrDefault(group, Standing.NONE).offset(partition))
+                    .filter(offset -> offset >= 0)
+                    .reduce(lowestOnSource.getOrDefault(partition, -1L), Math::min);
+        }
+
         private void put(String group, PartitionName partition, long offset) {
             if (offset >= 0 && offsets.containsKey(partition)) {
                 offsets.get(partition).put(group, offset);
@@ -130,6 +142,9 @@ final class CurrentOffsets {
                     }
                 });
                 onSource.committed().forEach((partition, committed) -> {
+                    if (committed.offset() >= 0) {
+                        lowestOnSource.merge(partition, committed.offset(), Math::min);
+                    }
                     if (!standing.subscribed().contains(partition.topic()) || standing.offset(partition) < 0) {
                         put(group, partition, committed.offset());
                     }

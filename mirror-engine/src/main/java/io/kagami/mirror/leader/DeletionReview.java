@@ -83,10 +83,9 @@ public final class DeletionReview implements DeletionCheck {
     }
 
     @Override
-    public CompletionStage<Boolean> passesGroup(Deletion deletion) {
+    public CompletionStage<Boolean> isConsumed(Deletion deletion) {
         return offsets.of(deletion.id().at(), deletion.startOffset(), true)
-                .thenApply(groups -> groups.offsets().values().stream()
-                        .anyMatch(offset -> offset >= deletion.startOffset() && offset < deletion.endOffset()));
+                .thenApply(groups -> groups.complete() && groups.consumedOffset() >= deletion.endOffset());
     }
 
     private final class Review {

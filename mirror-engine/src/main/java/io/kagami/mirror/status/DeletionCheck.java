@@ -46,8 +46,8 @@ public interface DeletionCheck {
     /** For a caller that salvages the log itself, and then adds the mistake's entry to the ledger. */
     CompletionStage<Optional<Mistake>> findMistake(Deletion deletion);
 
-    /** Whether a group's offset lies within the deletion. It reads no records, so it also serves for those that the destination has deleted. */
-    CompletionStage<Boolean> passesGroup(Deletion deletion);
+    /** Whether the source has a group, and all groups are known to have passed the deletion on both clusters. It reads no records. */
+    CompletionStage<Boolean> isConsumed(Deletion deletion);
 
     /** For handed-over records that are not copied back yet. It saves nothing, and names the groups unless the deletion is ordinary. */
     CompletionStage<Optional<Mistake>> findMistakeInCopyBack(Deletion deletion);

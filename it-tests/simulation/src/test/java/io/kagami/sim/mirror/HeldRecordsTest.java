@@ -408,14 +408,64 @@ class HeldRecordsTest extends PartitionScenarios {
     }
 
     @ParameterizedTest
-    @CsvSource({"11, true", "12, false"})
-    void aDeletionOnBothClustersIsALossOnlyIfItPassesAGroup(long committed, boolean lost) {
+    @CsvSource({"11, 11, true", "12, 12, false", "11, 30, true", "-1, -1, true"})
+    void aDeletionOnBothClustersIsALossUnlessAllGroupsAreKnownToHaveReadIt(
+            long atStop, long atRestore, boolean lost) {
         simulate(1, Map.of(), () -> {
-            world.source.groups.commit("g", "t0", 0, committed, -1);
+            commit("g", atStop);
             settle();
             drill();
             deleteBefore(T0, 12);
             source.trim(12);
+            commit("g", atRestore);
+            assertRestoreMisses(lost, 0, 11);
+        });
+    }
+
+    @Test
+    void anUnreadableGroupHidesNoLoss() {
+        simulate(1, Map.of(), () -> {
+            commit("g", 12);
+            settle();
+            drill();
+            deleteBefore(T0, 12);
+            source.trim(12);
+            commit("late", 3);
+            world.source.groups.loading.add("late");
+
+            assertThat(causes(world.operator.restore("t0", Permit.DRY_RUN)))
+                    .anyMatch(notice -> notice.is(StatusCode.RESTORE_MISSES_RECORDS));
+            // The restore cannot finish without the group's offsets.
+            assertThat(Operator.errorOf(world.operator.restore("t0"))).isNotZero();
+            assertThat(world.ledger())
+                    .anyMatch(entry -> entry.kind() == LedgerEntry.Kind.COPY_SUSPECT && entry.lastOffset() == 11);
+        });
+    }
+
+    private void commit(String group, long offset) {
+        if (offset >= 0) {
+            world.source.groups.commit(group, "t0", 0, offset, -1);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "retention.ms, 900000, 12, 30, true",
+        "retention.ms, 60000, 12, 30, false",
+        "retention.ms, 60000, 30, 12, false",
+        "retention.bytes, 900000, 12, 12, true",
+        "retention.bytes, 2000, 12, 12, false"
+    })
+    void aRetentionOfTheDestinationExplainsOnlyWhatHasExpired(
+            String key, String limit, long drillStart, long sourceStart, boolean lost) {
+        settings.put("log.retention.check.interval.ms", "900000");
+        simulate(1, Map.of(key, limit), () -> {
+            ok(world.operator.alter("topic.properties.exclude", key));
+            world.run(50_000);
+            drill();
+            deleteBefore(T0, drillStart);
+            append(20);
+            source.trim(sourceStart);
             assertRestoreMisses(lost, 0, 11);
         });
     }
