@@ -21,6 +21,11 @@ final class TailFiles {
     /** @param turn counts how often the partition's earlier files have changed their node */
     private record Place(int turn, int node, String topic) {}
 
+    /** A file's offsets, and the place from which it is produced. The directory ends with its separator. */
+    private record Origin(long firstOffset, long lastOffset, int node, String directory) {}
+
+    private final Map<String, List<Origin>> origins = new HashMap<>();
+    private final List<String> copies = new ArrayList<>();
     private final List<Map<String, Object>> json = new ArrayList<>();
     private final Map<String, Map<Object, Place>> last = new HashMap<>();
     private final Map<Place, List<String>> paths = new TreeMap<>(
@@ -35,25 +40,55 @@ final class TailFiles {
     void add(Map<String, Object> entry, long firstMark, long endMark) {
         if (!List.of("TAIL_SALVAGED", "TARGET_SALVAGED").contains(entry.get("kind"))
                 || ((Number) entry.get("mark")).longValue() < firstMark
-                || ((Number) entry.get("mark")).longValue() >= endMark
-                || entry.containsKey(Ledger.ACKNOWLEDGED)) {
+                || ((Number) entry.get("mark")).longValue() >= endMark) {
             return;
         }
         Map<?, ?> file = (Map<?, ?>) entry.get("salvaged");
         String topic = (String) entry.get("topic");
-        int node = ((Number) file.get("broker")).intValue();
+        int holder = ((Number) file.get("broker")).intValue();
+        String path = (String) file.get("path");
+        String directory = path.substring(0, path.lastIndexOf('/') + 1);
+        Origin origin = addOrigin(entry, holder, directory);
+        if (entry.containsKey(Ledger.ACKNOWLEDGED)) {
+            return;
+        }
+        int node = origin.node();
+        boolean copied = node != holder || !origin.directory().equals(directory);
+        // The earlier file can have the same name.
+        String produced =
+                copied ? origin.directory() + "node" + holder + "." + path.substring(directory.length()) : path;
         Place place = last.computeIfAbsent(topic, name -> new HashMap<>())
                 .merge(
                         entry.get("partition"),
                         new Place(0, node, topic),
                         (before, first) -> before.node() == node ? before : new Place(before.turn() + 1, node, topic));
-        paths.computeIfAbsent(place, any -> new ArrayList<>()).add((String) file.get("path"));
+        paths.computeIfAbsent(place, any -> new ArrayList<>()).add(produced);
 
         Map<String, Object> row = new LinkedHashMap<>();
         Stream.of("topic", "partition", "firstOffset", "lastOffset", "bytes")
                 .forEach(key -> row.put(key, entry.get(key)));
         Stream.of("broker", "path").forEach(key -> row.put(key, file.get(key)));
+        if (copied) {
+            row.put("copyTo", new TreeMap<>(Map.of("broker", node, "path", produced)));
+            copies.add("  " + CommandText.quoted(path) + " on node " + holder + " to " + CommandText.quoted(produced)
+                    + " on node " + node);
+        }
         json.add(row);
+    }
+
+    /** A file that overlaps an earlier one is produced from the same directory, because only that journal can skip the repeated records. */
+    private Origin addOrigin(Map<String, Object> entry, int holder, String directory) {
+        long firstOffset = ((Number) entry.get("firstOffset")).longValue();
+        long lastOffset = ((Number) entry.get("lastOffset")).longValue();
+        List<Origin> earlier =
+                origins.computeIfAbsent(entry.get("topic") + "-" + entry.get("partition"), any -> new ArrayList<>());
+        Origin origin = earlier.stream()
+                .filter(other -> other.firstOffset() <= lastOffset && firstOffset <= other.lastOffset())
+                .findFirst()
+                .map(other -> new Origin(firstOffset, lastOffset, other.node(), other.directory()))
+                .orElse(new Origin(firstOffset, lastOffset, holder, directory));
+        earlier.add(origin);
+        return origin;
     }
 
     boolean has(String topic) {
@@ -67,6 +102,13 @@ final class TailFiles {
     /** Their order keeps that of each partition, also if its leader has changed between two files. */
     List<String> commands(UnaryOperator<String> suggest) {
         List<String> lines = new ArrayList<>();
+        if (!copies.isEmpty()) {
+            lines.addAll(List.of(
+                    "",
+                    "First copy these files, which overlap earlier ones.",
+                    "Producing them where they are can append records twice."));
+            lines.addAll(copies);
+        }
         int node = -1;
         for (Map.Entry<Place, List<String>> place : paths.entrySet()) {
             if (node != place.getKey().node()) {

@@ -2,27 +2,44 @@ package io.kagami.cli.salvage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.cli.wire.Ledger;
+import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class TailFilesTest {
     private final TailFiles files = new TailFiles();
+    private long nextOffset;
 
     private void add(String kind, int partition, int node, String path) {
-        files.add(
-                Map.of(
-                        "kind",
-                        kind,
-                        "mark",
-                        1,
-                        "topic",
-                        "t",
-                        "partition",
-                        partition,
-                        "salvaged",
-                        Map.of("broker", node, "path", path)),
-                1,
-                2);
+        files.add(entry(kind, partition, node, path), 1, 2);
+    }
+
+    /** Each file has the next two offsets. */
+    private Map<String, Object> entry(String kind, int partition, int node, String path) {
+        Map<String, Object> entry =
+                new HashMap<>(Map.of("kind", kind, "mark", 1, "topic", "t", "partition", partition));
+        entry.put("salvaged", Map.of("broker", node, "path", path));
+        entry.put("firstOffset", nextOffset++);
+        entry.put("lastOffset", nextOffset++);
+        return entry;
+    }
+
+    @Test
+    void overlappingFilesAreProducedFromTheDirectoryOfTheFirstEvenIfItIsAcknowledged() {
+        Map<String, Object> first = entry("TAIL_SALVAGED", 0, 1, "/a/first");
+        first.put(Ledger.ACKNOWLEDGED, Map.of());
+        files.add(first, 1, 2);
+        nextOffset--;
+        add("TARGET_SALVAGED", 0, 2, "/b/second");
+        nextOffset--;
+        add("TAIL_SALVAGED", 0, 2, "/b/third");
+        add("TAIL_SALVAGED", 0, 2, "/b/fourth");
+
+        assertThat(String.join("\n", files.commands(arguments -> arguments)))
+                .containsSubsequence(
+                        "/b/second", "/b/third", "produce /a/node2.second /a/node2.third ", "produce /b/fourth ")
+                .doesNotContain("/a/first");
     }
 
     @Test

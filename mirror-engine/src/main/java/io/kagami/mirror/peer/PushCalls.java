@@ -61,8 +61,11 @@ public interface PushCalls {
         }
     }
 
+    /** @param lastHash of the source's batch that precedes {@code nextOffset}, or 0 if the step has not read one */
+    record TailStep(long nextOffset, long records, int lastHash) {}
+
     /** Saves the first committed records of the range that this cluster lacks, with a ledger entry. Requires format version 9. */
-    CompletionStage<SalvageStep> salvageTail(MirrorPartition partition, TailRange range);
+    CompletionStage<TailStep> salvageTail(MirrorPartition partition, TailRange range);
 
     /** @param offset the range's common offset, unless records below it differ or records above it are equal */
     record TailStart(long offset) {}

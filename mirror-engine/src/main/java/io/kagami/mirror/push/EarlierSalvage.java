@@ -4,8 +4,8 @@ import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.peer.PushCalls.TailRange;
 import io.kagami.mirror.ports.LossLedger.SalvageQuery;
 import io.kagami.protocol.records.BatchView;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -16,15 +16,34 @@ import java.util.concurrent.CompletableFuture;
  * cluster still has the batch, which shows that its log was not truncated within the file. Used on the mirror's loop, except {@link #mark}.
  */
 record EarlierSalvage(PushContext context, LogComparer.Pair pair, long stopId) {
-    /** @param files each covers all offsets from the requested one to {@code endOffset}; empty if none of them is saved */
-    record Span(long endOffset, List<LedgerEntry> files) {}
+    /**
+     * @param files each covers all offsets from the requested one to {@code endOffset}; empty if none of them is saved
+     * @param changed the files with the requested offset whose last batch the other cluster has compacted or truncated
+     * @param lastHash of the batch that precedes {@code endOffset}, or 0 if none of the files ends there
+     */
+    record Span(long endOffset, List<LedgerEntry> files, List<LedgerEntry> changed, int lastHash) {
+        static Span unsaved(long endOffset) {
+            return new Span(endOffset, List.of(), List.of(), 0);
+        }
+
+        /** What the ledger must add about a new file with these batches. */
+        String warning(List<BatchView> batches) {
+            return changed.stream()
+                    .filter(file -> batches.stream().anyMatch(batch -> batch.baseOffset() <= file.lastOffset()))
+                    .findFirst()
+                    .map(file -> "; it can repeat records of the file with offsets " + file.firstOffset() + " to "
+                            + file.lastOffset() + " on node " + file.salvaged().broker()
+                            + ", so produce both from the same directory")
+                    .orElse("");
+        }
+    }
 
     /** The mark of a file that ends with this batch. */
     long mark(BatchView last) {
-        return mark(last.bytes().hashCode());
+        return mark(LogComparer.hash(last));
     }
 
-    private long mark(int batchHash) {
+    long mark(int batchHash) {
         return TailRange.mark(stopId, 31 * pair.targetTopicId().hashCode() + batchHash);
     }
 
@@ -42,20 +61,35 @@ record EarlierSalvage(PushContext context, LogComparer.Pair pair, long stopId) {
                     .filter(first -> first > from)
                     .reduce(to, Math::min);
             List<LedgerEntry> covering = entries.stream()
-                    .filter(entry -> entry.firstOffset() <= from && entry.lastOffset() < to)
+                    .filter(entry -> entry.firstOffset() <= from)
                     .toList();
-            return context.flow().each(covering, 1, this::confirm).thenApply(confirmed -> {
-                List<LedgerEntry> files =
-                        confirmed.stream().flatMap(Optional::stream).toList();
-                return new Span(
-                        files.stream().mapToLong(file -> file.lastOffset() + 1).reduce(nextFile, Math::min), files);
-            });
+            return context.flow()
+                    .each(covering, 1, file -> currentHash(file, to))
+                    .thenApply(hashes -> span(covering, hashes, nextFile));
         });
     }
 
-    private CompletableFuture<Optional<LedgerEntry>> confirm(LedgerEntry entry) {
-        return context.comparer()
-                .hashBatch(pair.id(), pair.targetTopicId(), entry.lastOffset())
-                .thenApply(hash -> mark(hash) == entry.mark() ? Optional.of(entry) : Optional.empty());
+    private CompletableFuture<Integer> currentHash(LedgerEntry file, long to) {
+        return file.lastOffset() < to
+                ? context.comparer().hashBatch(pair.id(), pair.targetTopicId(), file.lastOffset())
+                : CompletableFuture.completedFuture(0);
+    }
+
+    private Span span(List<LedgerEntry> covering, List<Integer> hashes, long nextFile) {
+        List<LedgerEntry> files = new ArrayList<>();
+        List<LedgerEntry> changed = new ArrayList<>();
+        long end = nextFile;
+        int lastHash = 0;
+        for (int i = 0; i < covering.size(); i++) {
+            LedgerEntry file = covering.get(i);
+            int hash = hashes.get(i);
+            boolean intact = hash != 0 && mark(hash) == file.mark();
+            (intact ? files : changed).add(file);
+            if (intact && file.lastOffset() < end) {
+                end = file.lastOffset() + 1;
+                lastHash = hash;
+            }
+        }
+        return new Span(end, files, changed, lastHash);
     }
 }

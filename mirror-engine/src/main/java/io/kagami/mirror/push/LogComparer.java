@@ -16,7 +16,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
+import java.util.function.BiFunction;
+import java.util.function.IntSupplier;
 import org.apache.kafka.common.Uuid;
 
 /** Fetches ranges of the target's logs, and compares them with this cluster's on a reader thread. Used on the mirror's loop only. */
@@ -46,16 +47,21 @@ final class LogComparer {
     }
 
     CompletableFuture<Result> step(Pair pair, long from, long to, int bytes) {
-        return step(pair, from, to, bytes, batches -> completedFuture(null));
+        return step(pair, from, to, bytes, (batches, lastHash) -> completedFuture(null));
     }
 
     /**
      * Compares one response, which a quota can leave empty.
      *
-     * @param onlyOnTarget gets the batches that this cluster lacks, on the reader thread; the step lasts until its result completes
+     * @param onlyOnTarget gets the batches that this cluster lacks and the hash of the last compared one, on the reader thread; the step lasts
+     *     until its result completes
      */
     CompletableFuture<Result> step(
-            Pair pair, long from, long to, int bytes, Function<List<BatchView>, CompletionStage<?>> onlyOnTarget) {
+            Pair pair,
+            long from,
+            long to,
+            int bytes,
+            BiFunction<List<BatchView>, IntSupplier, CompletionStage<?>> onlyOnTarget) {
         SourceKey key =
                 new SourceKey(pair.id().topic(), pair.targetTopicId(), pair.id().partition());
         return steps.run(() -> fetch(key, from, bytes).thenCompose(fetched -> {
@@ -85,7 +91,7 @@ final class LogComparer {
                                 }
                                 Result result = comparison.run(target, from, to);
                                 return onlyOnTarget
-                                        .apply(comparison.onlyOnTarget())
+                                        .apply(comparison.onlyOnTarget(), () -> hashAt(target, result.nextOffset() - 1))
                                         .thenApply(taken -> result);
                             },
                             context.mirror().pushes().readers())
@@ -107,15 +113,24 @@ final class LogComparer {
                         .thenCompose(later -> hashBatch(key, lastOffset));
             }
             return CompletableFuture.supplyAsync(
-                            () -> Batches.of(fetched.batches(), next -> fetched.aborted(), lastOffset).all().stream()
-                                    .map(Batches.Batch::view)
-                                    .filter(batch -> batch.lastOffset() == lastOffset)
-                                    .map(batch -> batch.bytes().hashCode())
-                                    .findAny()
-                                    .orElse(0),
+                            () -> hashAt(
+                                    Batches.of(fetched.batches(), next -> fetched.aborted(), lastOffset), lastOffset),
                             context.mirror().pushes().readers())
                     .whenComplete((found, failure) -> fetched.close());
         });
+    }
+
+    private static int hashAt(Batches batches, long lastOffset) {
+        return batches.all().stream()
+                .map(Batches.Batch::view)
+                .filter(batch -> batch.lastOffset() == lastOffset)
+                .map(LogComparer::hash)
+                .findAny()
+                .orElse(0);
+    }
+
+    static int hash(BatchView batch) {
+        return batch.bytes().hashCode();
     }
 
     private CompletableFuture<RangeReader.Batches> fetch(SourceKey key, long from, int bytes) {

@@ -165,7 +165,7 @@ public final class PushLeader implements PushCalls {
     }
 
     @Override
-    public CompletionStage<PushCalls.SalvageStep> salvageTail(MirrorPartition partition, PushCalls.TailRange range) {
+    public CompletionStage<PushCalls.TailStep> salvageTail(MirrorPartition partition, PushCalls.TailRange range) {
         return new RemoteSalvage(context, partition).tail(range);
     }
 

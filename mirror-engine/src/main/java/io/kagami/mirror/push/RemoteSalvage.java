@@ -4,8 +4,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.core.align.LedgerEntry;
-import io.kagami.mirror.peer.PushCalls.SalvageStep;
 import io.kagami.mirror.peer.PushCalls.TailRange;
+import io.kagami.mirror.peer.PushCalls.TailStep;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.PlainBatches;
@@ -14,12 +14,13 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
 /** Saves committed batches that only the other cluster has in salvage files. It needs only the right to read there. */
 record RemoteSalvage(PushContext context, MirrorPartition id) {
     /** Saves what one fetch returns of a stopped partition's tail, or skips what an earlier file has. On the mirror's loop. */
-    CompletableFuture<SalvageStep> tail(TailRange range) {
+    CompletableFuture<TailStep> tail(TailRange range) {
         LogComparer.Pair pair =
                 new LogComparer.Pair(id, range.sourceTopicId(), TargetSurvey.unrelatedRules(range.toOffset()));
         EarlierSalvage earlier = new EarlierSalvage(context, pair, range.stopId());
@@ -27,24 +28,31 @@ record RemoteSalvage(PushContext context, MirrorPartition id) {
                 .metadata(id.topic())
                 .thenCompose(leaders -> earlier.next(range.fromOffset(), range.toOffset()))
                 .thenCompose(span -> span.files().isEmpty()
-                        ? saveTail(earlier, range, span.endOffset())
-                        : completedFuture(new SalvageStep(span.endOffset(), 0, range.commonOffset())));
+                        ? saveTail(earlier, range, span)
+                        : completedFuture(new TailStep(span.endOffset(), 0, span.lastHash())));
     }
 
-    private CompletableFuture<SalvageStep> saveTail(EarlierSalvage earlier, TailRange range, long to) {
-        AtomicReference<SalvageStep> kept = new AtomicReference<>();
+    private CompletableFuture<TailStep> saveTail(EarlierSalvage earlier, TailRange range, EarlierSalvage.Span span) {
+        AtomicInteger comparedHash = new AtomicInteger();
+        AtomicReference<TailStep> kept = new AtomicReference<>();
         return context.comparer()
-                .step(earlier.pair(), range.fromOffset(), to, LogComparer.FETCH_BYTES, lacking -> {
-                    List<BatchView> batches = lacking.stream()
-                            .filter(batch -> isInTail(batch, range))
-                            .toList();
-                    return batches.isEmpty()
-                            ? completedFuture(null)
-                            : keepTail(batches, range, earlier).thenAccept(kept::set);
-                })
-                .thenApply(result -> kept.get() != null
-                        ? kept.get()
-                        : new SalvageStep(result.nextOffset(), 0, range.commonOffset()));
+                .step(
+                        earlier.pair(),
+                        range.fromOffset(),
+                        span.endOffset(),
+                        LogComparer.FETCH_BYTES,
+                        (lacking, lastHash) -> {
+                            List<BatchView> batches = lacking.stream()
+                                    .filter(batch -> isInTail(batch, range))
+                                    .toList();
+                            if (batches.isEmpty()) {
+                                comparedHash.set(lastHash.getAsInt());
+                                return completedFuture(null);
+                            }
+                            return keepTail(batches, earlier, span).thenAccept(kept::set);
+                        })
+                .thenApply(result ->
+                        kept.get() != null ? kept.get() : new TailStep(result.nextOffset(), 0, comparedHash.get()));
     }
 
     /** A mirrored record that retention or compaction has removed here is not missing. */
@@ -55,13 +63,15 @@ record RemoteSalvage(PushContext context, MirrorPartition id) {
                                 open.producerId() == batch.producerId() && open.firstOffset() <= batch.baseOffset());
     }
 
-    private CompletionStage<SalvageStep> keepTail(List<BatchView> batches, TailRange range, EarlierSalvage earlier) {
+    private CompletionStage<TailStep> keepTail(
+            List<BatchView> batches, EarlierSalvage earlier, EarlierSalvage.Span span) {
+        int hash = LogComparer.hash(batches.get(batches.size() - 1));
         return keep(
                         batches,
                         LedgerEntry.Kind.TAIL_SALVAGED,
-                        earlier.mark(batches.get(batches.size() - 1)),
-                        "saved committed records that the source has and this cluster lacks")
-                .thenApply(entry -> new SalvageStep(entry.lastOffset() + 1, records(batches), range.commonOffset()));
+                        earlier.mark(hash),
+                        "saved committed records that the source has and this cluster lacks" + span.warning(batches))
+                .thenApply(entry -> new TailStep(entry.lastOffset() + 1, records(batches), hash));
     }
 
     static long records(List<BatchView> batches) {

@@ -120,7 +120,7 @@ record TailLocator(PushContext context, MirrorPartition id, TailRange range) {
         return context.flow()
                 .iterate(
                         Result.at(from), result -> from >= to || result.nextOffset() > from, empty -> context.comparer()
-                                .step(pair, from, to, PROBE_BYTES, batches -> {
+                                .step(pair, from, to, PROBE_BYTES, (batches, lastHash) -> {
                                     batches.stream()
                                             .filter(counts)
                                             .findFirst()

@@ -235,12 +235,12 @@ final class TargetSurvey {
                     .desiredIndex();
             EarlierSalvage earlier = new EarlierSalvage(context, pair(history, shared), stopId);
             return from < historyEnd
-                    ? save(earlier, from, historyEnd, true, saved)
+                    ? save(earlier, from, EarlierSalvage.Span.unsaved(historyEnd), true, saved)
                     : earlier.next(from, log.endOffset())
                             .thenCompose(span -> save(
                                     earlier,
                                     from,
-                                    span.endOffset(),
+                                    span,
                                     false,
                                     span.files().stream().allMatch(this::isOwnAttempt) ? saved : batch -> true));
         });
@@ -254,7 +254,7 @@ final class TargetSurvey {
 
     /** @param expired whether the range is history that this cluster has deleted */
     private CompletableFuture<BackupStep> save(
-            EarlierSalvage earlier, long from, long to, boolean expired, Predicate<BatchView> saved) {
+            EarlierSalvage earlier, long from, EarlierSalvage.Span span, boolean expired, Predicate<BatchView> saved) {
         long shared = earlier.pair().rules().sharedOffset();
         String what = expired
                 ? "the target's records below this cluster's log start offset"
@@ -264,7 +264,7 @@ final class TargetSurvey {
         AtomicLong backedUp = new AtomicLong();
         AtomicLong savedEnd = new AtomicLong();
         CompletableFuture<Result> step = context.comparer()
-                .step(earlier.pair(), from, to, LogComparer.FETCH_BYTES, batches -> {
+                .step(earlier.pair(), from, span.endOffset(), LogComparer.FETCH_BYTES, (batches, lastHash) -> {
                     List<BatchView> again = batches.stream().filter(saved).toList();
                     List<BatchView> unsaved =
                             batches.stream().filter(saved.negate()).toList();
@@ -278,9 +278,10 @@ final class TargetSurvey {
                                     again,
                                     LedgerEntry.Kind.TAIL_BACKUP,
                                     mark,
-                                    "a second copy of the target's salvaged records")
+                                    "a second copy of the target's salvaged records",
+                                    "")
                             .thenAcceptBoth(
-                                    keep(unsaved, LedgerEntry.Kind.TARGET_SALVAGED, mark, what),
+                                    keep(unsaved, LedgerEntry.Kind.TARGET_SALVAGED, mark, what, span.warning(unsaved)),
                                     (backup, salvaged) -> {});
                 });
         return step.thenApply(result -> new BackupStep(
@@ -303,12 +304,16 @@ final class TargetSurvey {
 
     /** On a reader thread. */
     private CompletionStage<LedgerEntry> keep(
-            List<BatchView> batches, LedgerEntry.Kind kind, ToLongFunction<BatchView> marks, String what) {
+            List<BatchView> batches,
+            LedgerEntry.Kind kind,
+            ToLongFunction<BatchView> marks,
+            String what,
+            String warning) {
         if (batches.isEmpty()) {
             return completedFuture(null);
         }
         long mark = marks.applyAsLong(batches.get(batches.size() - 1));
         return new RemoteSalvage(context, id)
-                .keep(batches, kind, mark, "saved " + what + ", before its topic is recreated");
+                .keep(batches, kind, mark, "saved " + what + ", before its topic is recreated" + warning);
     }
 }

@@ -34,6 +34,7 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The source returns after a failover, with records that the destination lacks. */
 class SourceTailTest {
@@ -307,9 +308,56 @@ class SourceTailTest {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFileThatRepeatsRecordsOfAnotherNodeIsProducedThere(boolean compacts) {
+        simulate(3, () -> {
+            mirror();
+            failOver();
+            write(0, 3);
+            ok(world.operator.salvage("t0"));
+            changeLeader();
+            if (compacts) {
+                log(0).history.remove(7L);
+            } else {
+                log(0).crash(1);
+            }
+            write(0, 2);
+
+            List<?> files = (List<?>) salvageByCli().get("files");
+            assertThat(files).hasSize(2);
+            Map<?, ?> first = (Map<?, ?>) files.get(0);
+            Map<?, ?> copy = (Map<?, ?>) ((Map<?, ?>) files.get(1)).get("copyTo");
+            assertThat(copy.get("broker")).isEqualTo(first.get("broker"));
+            assertThat(salvageByCli().get("files")).isEqualTo(files);
+            assertTail(0);
+        });
+    }
+
     @Test
-    void savedOffsetsThatAreUsedAgainWithinOneEpochAreSavedAgain() {
+    void aBatchThatIsReplacedWhileItIsSavedIsNoticed() {
         simulate(1, () -> {
+            mirror();
+            failOver();
+            write(0, 1);
+            int entries = world.operator.ledger().size();
+            world.source.links().forEach(link -> link.delay(400, 0));
+            var salvage = world.operator.async(() -> world.operator.salvage("t0"));
+            world.await("the file", () -> world.operator.ledger().size() > entries);
+            log(0).crash(1);
+            write(0, 1);
+            world.await("the salvage's end", salvage::isDone);
+
+            salvageByCli();
+            assertThat(saved(0)).containsExactly(5L, 5L);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"delete", "compact"})
+    void savedOffsetsThatAreUsedAgainWithinOneEpochAreSavedAgain(String policy) {
+        simulate(1, () -> {
+            world.source.configs.put("t0", Map.of("cleanup.policy", policy));
             mirror();
             failOver();
             for (int file = 0; file < 2; file++) {

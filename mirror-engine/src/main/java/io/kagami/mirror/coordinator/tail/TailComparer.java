@@ -130,14 +130,12 @@ final class TailComparer {
         });
     }
 
-    /** This cluster's log cannot show that records were replaced which it has only in salvage files. Compaction changes batches too. */
+    /** This cluster's log cannot show that records were replaced which it has only in salvage files. A compacted batch looks like a replaced one. */
     private CompletableFuture<Tail> checkSaved(Reading reading, Tail tail, long timeoutMs) {
         if (tail.savedHash() == 0 || tail.savedOffset() <= reading.startOffset()) {
             return completedFuture(tail);
         } else if (tail.savedOffset() > reading.stableOffset()) {
             return completedFuture(tail.withSavedReplaced());
-        } else if (mirror.compacted(reading.key().topic())) {
-            return completedFuture(tail);
         }
         return flow.on(leader(reading.id(), timeoutMs)
                         .hashBatch(reading.id(), tail.sourceTopicId(), tail.savedOffset() - 1))

@@ -129,18 +129,16 @@ public final class TailSalvage {
         MirrorPartition id = reading.id();
         Tail tail = sum.tail();
         return flow.retry(RETRY_MS, () -> tails.comparer().leader(id).salvageTail(id, range(reading, tail, to)))
-                .thenCompose(step -> flow.retry(RETRY_MS, () -> tails.comparer()
-                                .leader(id)
-                                .hashBatch(id, tail.sourceTopicId(), step.nextOffset() - 1))
-                        .thenCompose(hash -> {
-                            Failpoint.reached("salvage:after-ledger");
-                            Tail saved = tail.savedTo(step.nextOffset(), reading.leaderEpoch(), hash.value());
-                            tails.stored().put(id.topicId(), id.partition(), saved);
-                            return tails.stored()
-                                    .flush()
-                                    .thenApply(stored -> new Progress(
-                                            saved, sum.records() + step.records(), step.nextOffset() < to, null));
-                        }));
+                .thenCompose(step -> {
+                    Failpoint.reached("salvage:after-ledger");
+                    int hash = step.nextOffset() == tail.savedOffset() ? tail.savedHash() : step.lastHash();
+                    Tail saved = tail.savedTo(step.nextOffset(), reading.leaderEpoch(), hash);
+                    tails.stored().put(id.topicId(), id.partition(), saved);
+                    return tails.stored()
+                            .flush()
+                            .thenApply(stored ->
+                                    new Progress(saved, sum.records() + step.records(), step.nextOffset() < to, null));
+                });
     }
 
     private TailRange range(Reading reading, Tail tail, long to) {
