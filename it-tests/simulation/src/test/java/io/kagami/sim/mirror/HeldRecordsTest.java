@@ -409,8 +409,7 @@ class HeldRecordsTest extends PartitionScenarios {
 
     @ParameterizedTest
     @CsvSource({"11, 11, true", "12, 12, false", "11, 30, true", "-1, -1, true"})
-    void aDeletionOnBothClustersIsALossUnlessAllGroupsAreKnownToHaveReadIt(
-            long atStop, long atRestore, boolean lost) {
+    void aDeletionOnBothClustersIsALossUnlessAllGroupsAreKnownToHaveReadIt(long atStop, long atRestore, boolean lost) {
         simulate(1, Map.of(), () -> {
             commit("g", atStop);
             settle();
