@@ -147,7 +147,8 @@ public final class VerifyFindings {
         return ledger.repaired(
                 id.topicId(),
                 id.partition(),
-                finding -> run.startOffset() <= Math.max(logStart, finding.firstOffset())
+                finding -> !finding.isIrreparable()
+                        && run.startOffset() <= Math.max(logStart, finding.firstOffset())
                         && run.startOffset() <= finding.lastOffset()
                         && Math.min(finding.lastOffset() + 1, logEnd) <= run.endOffset(),
                 "a verification found all replicas equal to the source");

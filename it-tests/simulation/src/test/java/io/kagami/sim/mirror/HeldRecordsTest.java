@@ -434,7 +434,7 @@ class HeldRecordsTest extends PartitionScenarios {
 
             assertThat(causes(world.operator.restore("t0", Permit.DRY_RUN)))
                     .anyMatch(notice -> notice.is(StatusCode.RESTORE_MISSES_RECORDS));
-            // The restore cannot finish without the group's offsets.
+            // The restore waits in vain for the group's offsets, and the finding must outlast the reviews of that time.
             assertThat(Operator.errorOf(world.operator.restore("t0"))).isNotZero();
             assertThat(world.ledger())
                     .anyMatch(entry -> entry.kind() == LedgerEntry.Kind.COPY_SUSPECT && entry.lastOffset() == 11);

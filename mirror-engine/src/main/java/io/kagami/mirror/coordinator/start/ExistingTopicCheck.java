@@ -238,7 +238,7 @@ public final class ExistingTopicCheck {
                                 gap.from(),
                                 gap.end() - 1,
                                 destination.desiredIndex(),
-                                -1,
+                                gap.reason() == TruncationPreview.RecopyReason.LOST ? 0 : -1,
                                 (gap.reason().outlastsRestore()
                                                 ? ""
                                                 : "the topic was started without a recopy, although ")

@@ -95,7 +95,7 @@ public final class Defects {
         // Records that a drill has deleted are missing for as long as the source has them.
         return part.log().get().startOffset() > entry.lastOffset()
                 && (entry.kind() != LedgerEntry.Kind.COPY_SUSPECT
-                        || part.fetch().sourceStart() > entry.lastOffset());
+                        || (!entry.isIrreparable() && part.fetch().sourceStart() > entry.lastOffset()));
     }
 
     /** Repeats until the coordinator's term ends. */

@@ -45,7 +45,7 @@ public record LedgerEntry(
         GROUP_REWOUND,
         /** Of an entry before it: nothing was cut, the records are still here. */
         CUT_CALLED_OFF,
-        /** A start kept a log that a failover may have changed below its tail. The mark is the stop id. */
+        /** A start kept a log that a failover may have changed below its tail. The mark is the stop id. The size is 0 if both clusters lack the records. */
         COPY_SUSPECT,
         /** A verification or a drain found a difference that the replicas share. The mark is a metadata index at which the topic existed. */
         COPY_DIFFERS,
@@ -73,6 +73,11 @@ public record LedgerEntry(
     /** Whether it concerns offsets that the log still serves, so that a receipt must name it. */
     public boolean isDefect() {
         return isFinding() || kind == Kind.QUARANTINED || kind == Kind.COMPACTION_GAP;
+    }
+
+    /** Whether this finding is about records that neither cluster has, so that the operator must acknowledge it. */
+    public boolean isIrreparable() {
+        return kind == Kind.COPY_SUSPECT && bytes == 0;
     }
 
     /** What withdraws this finding. */
