@@ -147,10 +147,10 @@ class HouseRulesTest {
 
     @Test
     void everyDocumentedFailureScenarioHasATest() {
-        String page = Checkout.read(Checkout.root().resolve("docs/internals/testing.md"));
+        String scenarios = Checkout.read(Checkout.root().resolve("it-tests/failure-scenarios.txt"));
         String tests = testSources().stream().map(Checkout::read).collect(Collectors.joining());
-        List<String> listed = Pattern.compile("(?m)^\\| (m\\d+) \\|")
-                .matcher(page)
+        List<String> listed = Pattern.compile("(?m)^(m\\d+) ")
+                .matcher(scenarios)
                 .results()
                 .map(row -> row.group(1))
                 .toList();

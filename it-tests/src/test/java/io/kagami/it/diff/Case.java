@@ -18,7 +18,24 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * A few requests in order. The files in {@code resources/diff} hold them; their syntax is described in docs/internals/testing.md.
+ * A few requests in order. The files in {@code resources/diff} hold them.
+ *
+ * <p>Field names are those of Kafka's message classes, and omitted fields keep their defaults. The cases in {@code
+ * alone.txt} run first and one at a time, so they may list all topics or groups. A range of versions runs at both ends
+ * and where the encoding changes, or whole with {@code -Ddiff.every.version=true}.
+ *
+ * <pre>{@code
+ * Request@5, Request@2-5, Request@-  An API version or a range, whose ends are optional; by default the highest
+ * %                                  Text that is unique to the run
+ * $j.members.0.memberId              A field of the response to step j
+ * $j.memberId/''                     The field, or the empty string while j has no response
+ * b & Request {...}, wait b          Send without waiting; compare at wait
+ * b ~ Request {...}                  Send without waiting; compare when the response arrives
+ * Request {...} until errorCode=27   Repeat until the field matches the regular expression
+ * topic t% 2 cleanup.policy=compact  Create a topic and wait for its leaders; its ID is $t.topics.0.topicId
+ * bytes 0000 00ff                    Send raw bytes
+ * pause 100                          Wait 100 ms
+ * }</pre>
  *
  * @param place file and line
  */

@@ -30,7 +30,14 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 
-/** Judges each stop of the {@link Pipelines}' topics by what its receipts claim. It looks at a partition as soon as that is writable. */
+/**
+ * Judges each stop of the {@link Pipelines}' topics by what its receipts claim. It looks at a partition as soon as that
+ * is writable.
+ *
+ * <p>Only the topics that one command has stopped are compared with each other, and with those that the mirror had yet
+ * to discover. The cut's age is not checked after clock jumps or for topics that are behind. Salvage files are not read
+ * in seeds that replace or corrupt disks.
+ */
 public final class CutAudit {
     /** The cut's age is rounded, and passes from node to node. */
     private static final long AGE_SLACK_MS = 100;

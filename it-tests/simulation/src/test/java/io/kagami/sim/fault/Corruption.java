@@ -18,7 +18,19 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.RecordBatch;
 
-/** Corrupts the files of one node at a time, and checks what scrubs make of it. The node uses the fault budget until it has been scrubbed and repaired. */
+/**
+ * Corrupts the files of one node at a time, and checks what scrubs make of it. The node uses the fault budget until it
+ * has been scrubbed and repaired.
+ *
+ * <p>It spares batches that no other node has, and the base offsets and epochs of those that no scrub has seen, which
+ * stand for the page cache. It spares a running node's temporary files, because a failed write of the metadata ends the
+ * process, and never empties its indexes, because SIGBUS is not simulated. It never damages seat.raft together with the
+ * other Raft files, because the node would need an operator.
+ *
+ * <p>Unrepaired corruption on a working node does not coincide with unclean elections, power failures of the site, lost
+ * majorities or checked failovers. Reserves, locks, the audit log, salvage files and the epoch files of a clean
+ * shutdown may stay damaged.
+ */
 public final class Corruption {
     /** Logs get several segments, and indexes get entries. */
     public static final Map<String, String> SETTINGS = Map.of("log.roll.ms", "8000", "log.index.interval.bytes", "300");

@@ -20,7 +20,13 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Producers write through Kagami while faults hit both clusters. A drain or a failover follows, under the same load and while the faults last. */
+/**
+ * Producers write through Kagami while faults hit both clusters. A drain or a failover follows, under the same load and
+ * while the faults last.
+ *
+ * <p>There are no unclean elections, and producer state does not expire. A write that a fault has delayed by more than
+ * 10 seconds may reach the source after the drain.
+ */
 final class ForwardSwarm {
     private static final int ROUND_MS = 4_000;
     private static final int SWITCH_MS = 300;

@@ -35,6 +35,10 @@ import org.apache.kafka.common.utils.Utils;
 /**
  * Remembers each record of a {@link ManagedTopic} that Kagami could serve, and requires a reason for each that a new consumer no longer gets.
  * The reasons follow from what the source and the operator have done, and use none of the product's rules.
+ *
+ * <p>A wrong config that is reverted before Kagami shows a hold looks like DeleteRecords, so what it has deleted below
+ * the group's offset counts as a purge. A config that was accepted once stays accepted. Salvage files are not read in
+ * seeds that replace or corrupt disks.
  */
 final class LastCopyAudit {
     private static final int FETCH_BYTES = 1 << 20;

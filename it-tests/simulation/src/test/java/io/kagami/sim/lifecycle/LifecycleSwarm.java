@@ -23,6 +23,10 @@ import org.apache.kafka.common.TopicPartition;
 /**
  * The operator gives any command in any role of a topic, while applications use both clusters and faults hit them. Then the remedies must lead to a
  * usable topic, from which the applications read back what was acknowledged.
+ *
+ * <p>After the source has lost records of a partition, its offsets prove nothing, so the checks of its group, its
+ * receipts' periods and its failover guard end. The two main topics have no compaction or retention. A simulated
+ * upgrade runs the feature gates, but not the previous release's code.
  */
 final class LifecycleSwarm {
     private static final int STEPS = 36;

@@ -20,7 +20,13 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** Applications write to a pushed topic while faults hit both clusters. Then it is handed over, first under faults, and if that fails, without. */
+/**
+ * Applications write to a pushed topic while faults hit both clusters. Then it is handed over, first under faults, and
+ * if that fails, without.
+ *
+ * <p>The target applies a late write within 4 seconds, which a push must survive, or after at least 30, which may fail
+ * it. Every seed allows PUSH_UNVERIFIABLE. Kagami's disks do not fail.
+ */
 final class PushSwarm {
     /** A group that only the target has. */
     private static final String BYSTANDER = "bystander";

@@ -24,7 +24,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 
-/** Clients use a cluster while random faults hit it. Then they must make progress while a node stays broken, and at last all replicas are checked. */
+/**
+ * Clients use a cluster while random faults hit it. Then they must make progress while a node stays broken, and at last
+ * all replicas are checked.
+ *
+ * <p>Seeds that exceed the fault budget omit the checks for lost records, deletions and group offsets. Every seed
+ * accepts a repeated record whose first copy was deleted, and a follower that passes an open transaction whose records
+ * were all deleted.
+ */
 final class ReplicationSwarm {
     /** Covers the default replica.lag.time.max.ms twice, for a hung disk and for the ISR, and the timeout of a transaction. */
     private static final long PROGRESS_MS = 120_000;

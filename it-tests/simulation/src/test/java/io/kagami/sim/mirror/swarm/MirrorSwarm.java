@@ -27,6 +27,11 @@ import java.util.stream.Stream;
 /**
  * A mirror runs while the source, the operator and clients act at random and faults hit the destination. The auditor checks the promises
  * meanwhile. Then the mirror must catch up and drain, or fail over.
+ *
+ * <p>Seeds that exceed the fault budget may lose states, offsets and ledger entries, so they omit
+ * NO_UNASKED_TRUNCATION, NO_SILENT_GAP, SYNCED_OFFSETS, ONE_WRITER and CLEAN_STOP. Every seed accepts replaced records
+ * that the source has deleted again, and a ULE_RECOVERY that waits for a broken replica. Some never evict a fetch
+ * session, because the full response afterwards can hide a fault in the handling of idle partitions.
  */
 final class MirrorSwarm {
     private static final int STEP_MS_MAX = 600;
