@@ -23,12 +23,14 @@ import java.util.function.Supplier;
  * Proves that each intact value that a source's copy lacks has a newer committed record of its key in this log. It is not enough that the log has
  * caught up, because a tombstone can expire on the source before it is mirrored.
  *
- * <p>The keys of damaged batches are unknown. The copy may lack their records unless the log has a later gap that its own compaction did not cause.
+ * <p>The keys of damaged batches are unknown. The copy may lack one of their offsets only if every later offset has a record, because any
+ * other may have been that tombstone.
  * It receives the batches in offset order, and is used once.
  */
 public final class ReplacementProof {
     private static final long MAP_BYTES = 32 << 20;
     private static final double LOAD_FACTOR = 0.9;
+    private static final String UNPROVEN = "it lacks damaged records, whose replacements may never have been mirrored";
 
     private final Donor.Audit audit;
     private final Supplier<LogView> log;
@@ -100,6 +102,10 @@ public final class ReplacementProof {
 
     /** Why the copy must not be used, once all batches that were needed have been received. */
     public Optional<String> objection() {
+        Map.Entry<Long, Long> first = unfilled.firstEntry();
+        if (failure == null && first != null && (first.getValue() > 1 || holes.lastKey() > first.getKey())) {
+            return Optional.of(UNPROVEN);
+        }
         return failure == null && unreplaced > 0
                 ? Optional.of("it lacks the last values of " + unreplaced + " keys")
                 : Optional.ofNullable(failure);
@@ -109,12 +115,10 @@ public final class ReplacementProof {
         long base = BatchHeader.baseOffset(intact, 0);
         long end = BatchHeader.lastOffset(intact, 0) + 1;
         if (unfilled.lowerKey(base) != null) {
-            long compactedTo = log.get().replacedTo();
-            boolean before =
-                    base > Math.max(intactEnd, compactedTo) && holeAt(base - 1).isEmpty();
-            boolean within = base >= compactedTo && BatchHeader.recordCount(intact, 0) < end - base;
+            boolean before = base > Math.max(intactEnd, holes.lowerEntry(base).getValue());
+            boolean within = BatchHeader.recordCount(intact, 0) < end - base;
             if (before || within) {
-                failure = "it lacks damaged records, whose replacements may never have been mirrored";
+                failure = UNPROVEN;
             }
         }
         intactEnd = end;

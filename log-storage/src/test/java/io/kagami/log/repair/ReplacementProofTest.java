@@ -131,25 +131,29 @@ class ReplacementProofTest {
             delimiter = '|',
             textBlock =
                     """
-            # copied records of 2 | next intact batch, with one record: offset | last delta | own compaction | refused
-            1 | 4 | 0 | 0 | false
-            1 | 5 | 0 | 0 | true
-            1 | 5 | 0 | 5 | false
-            1 | 4 | 1 | 4 | true
-            1 | 4 | 1 | 6 | false
-            2 | 5 | 1 | 0 | false
-            1 | 9 | 0 | 0 | false
+            # copied records of 2 | next intact batch, with one record: offset | last delta | own compaction | later damage | refused
+            1 | 4 | 0 | 0 | false | false
+            0 | 4 | 0 | 0 | false | true
+            1 | 5 | 0 | 0 | false | true
+            1 | 5 | 0 | 5 | false | true
+            1 | 4 | 1 | 4 | false | true
+            1 | 4 | 1 | 6 | false | true
+            2 | 5 | 1 | 0 | true  | false
+            1 | 9 | 0 | 0 | true  | true
             """)
-    void aCopyMayLackDamagedRecordsUnlessTheLogHasAnUnexplainedLaterGap(
-            int copied, long next, int lastDelta, long compactedTo, boolean refused) throws IOException {
+    void aCopyMayLackADamagedRecordOnlyIfEveryLaterOffsetHasARecord(
+            int copied, long next, int lastDelta, long compactedTo, boolean laterDamage, boolean refused)
+            throws IOException {
         replacedTo = compactedTo;
         damage(2, 4, true);
-        damage(8, 9, false);
+        if (laterDamage) {
+            damage(8, 9, false);
+        }
         for (int i = 0; i < copied; i++) {
             proof.onCopied(value(2L + i, "a"));
         }
         assertThat(proof.needsMore()).isEqualTo(copied < 2);
         keep(TestBatches.batch().offset(next).lastOffsetDelta(lastDelta).build());
-        assertThat(proof.hasFailed()).isEqualTo(refused);
+        assertThat(proof.objection().isPresent()).isEqualTo(refused);
     }
 }

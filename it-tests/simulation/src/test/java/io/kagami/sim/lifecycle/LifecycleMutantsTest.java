@@ -105,7 +105,7 @@ class LifecycleMutantsTest extends MutantSuite {
                     Invariant.LAST_COPY,
                     edit("log/LogRepair", "donor.mayAdoptCompaction(chunk, log.view().endOffset())", "true"),
                     edit("log/repair/ReplacementProof", "dropped.get(key) > 0 ? 0 : 1", "0"),
-                    edit("log/repair/ReplacementProof", "before || within", "false")),
+                    edit("log/repair/ReplacementProof", "if (copied)", "if (false)")),
             mistakeMutant(
                     "a restore accepts the source's held configs",
                     Invariant.LAST_COPY,

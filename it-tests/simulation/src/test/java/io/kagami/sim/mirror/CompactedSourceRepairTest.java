@@ -178,6 +178,23 @@ class CompactedSourceRepairTest extends DamageScenarios {
         });
     }
 
+    @Test
+    void aMissedTombstoneNextToItsDamagedValueIsReported() {
+        settings.put("log.cleaner.backoff.ms", "3600000");
+        simulate(() -> {
+            mirrorKeys("compact");
+            put("g");
+            world.awaitEqual();
+            missTombstone("g");
+            endSegment();
+            Harm.VALUE.to(batch(leader(), 2, 0));
+
+            assertThat(scrub()).isOne();
+            world.await("the ledger entry", () -> world.ledger().stream()
+                    .anyMatch(entry -> entry.kind() == LedgerEntry.Kind.DAMAGED && entry.firstOffset() == 6));
+        });
+    }
+
     /** The gap lies before the damage, so only the keys tell whether the first value of "a" may go. */
     @ParameterizedTest
     @ValueSource(strings = {"none", "open", "aborted", "committed"})
