@@ -29,6 +29,7 @@ import io.kagami.broker.auth.BrokerSecurity;
 import io.kagami.broker.check.NodeCapacity;
 import io.kagami.broker.check.NodeCheck;
 import io.kagami.broker.check.NodeFindings;
+import io.kagami.broker.check.RecoveryFindings;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.config.ListenerSecurityConfig;
 import io.kagami.broker.coordinator.GroupCoordinator;
@@ -354,6 +355,7 @@ final class RequestHandlers {
                         live.scrubSettings()));
         live.follow(now -> scrub.configure(live.scrubSettings()));
         findings.add(() -> scrub.status().findings());
+        findings.add(() -> RecoveryFindings.of(storage.logs()));
         exposition.addScrub(scrub::status, repairs, mirrors.damage()::ledLosses);
         InternalScrub internal = started.add("scrub of the internal topics", new InternalScrub(partitions, repairs));
         ClusterScrub scrubs = new ClusterScrub(

@@ -63,6 +63,7 @@ public final class FileLogDirectory implements LogDirectory {
     private final Map<LogName, Object> monitors = new ConcurrentHashMap<>();
     private final Map<LogName, String> refused = new ConcurrentHashMap<>();
     private final List<SegmentedLog> replaced = new ArrayList<>();
+    private final Set<Path> savedByRecovery = ConcurrentHashMap.newKeySet();
     private final LogMaker maker;
     private final DetachedLogs detached;
     private final WriteProbe probe;
@@ -99,6 +100,7 @@ public final class FileLogDirectory implements LogDirectory {
                 DirectoryNames.parse(file).ifPresent(found::add);
             }
         }
+        savedByRecovery.addAll(RecoverySalvage.find(disk, root));
         removeDeleted(); // Makes room on a full disk; a large remainder goes in the background.
     }
 
@@ -220,20 +222,21 @@ public final class FileLogDirectory implements LogDirectory {
         LogLoader.Before before = new LogLoader.Before(
                 wasClean, recoveryPoint, startOffset, offsets.unbrokenFrom(name), offsets.abortedCount(name));
         LogLoader loader = loader(directory, wanted);
+        UUID id = written.orElse(new UUID(0, 0));
+        RecoverySalvage salvage = recoverySalvage(name, id);
         LogLoader.State state;
         try {
-            state = loader.load(before);
+            state = loader.load(before, salvage);
         } catch (Damage e) {
             LOG.atError()
                     .addKeyValue("log", name)
                     .addKeyValue("reason", e.getMessage())
                     .log("Log is damaged");
-            new LogRescue(disk, directory, before, recoveryPoint).run();
+            new LogRescue(disk, directory, before, recoveryPoint, salvage).run();
             loader = loader(directory, wanted);
-            state = loader.load(before);
+            state = loader.load(before, salvage);
         }
         offsets.loaded(name, state.unbrokenFrom());
-        UUID id = written.orElse(new UUID(0, 0));
         long cleanedTo = Math.min(offsets.cleanedTo(name), state.endOffset());
         SegmentedLog log = log(name, directory, id, wanted, state, recoveryPoint, cleanedTo);
         if (wasClean && !loader.createdSegment()) {
@@ -291,6 +294,15 @@ public final class FileLogDirectory implements LogDirectory {
         offlineLogs.onChanged(log);
         flushedByTime.onChanged(log);
         damagedLogs.onChanged(log);
+    }
+
+    private RecoverySalvage recoverySalvage(LogName name, UUID topicId) {
+        return new RecoverySalvage(disk, root, name, topicId, savedByRecovery::add);
+    }
+
+    @Override
+    public List<Path> savedByRecovery() {
+        return savedByRecovery.stream().sorted().toList();
     }
 
     private LogLoader loader(Path directory, LogOptions wanted) {
@@ -462,6 +474,7 @@ public final class FileLogDirectory implements LogDirectory {
             }
         }
         disk.cache(root).evictIdle();
+        savedByRecovery.removeIf(file -> !disk.exists(file));
         try {
             offsets.write(logs.values());
         } catch (IOException e) {
@@ -600,7 +613,13 @@ public final class FileLogDirectory implements LogDirectory {
             // No crash has torn this log, so everything up to its end was written.
             LogLoader.Before before = new LogLoader.Before(false, point, start, offsets.unbrokenFrom(failed), 0);
             failed.view().segments().all().forEach(failed.chain()::checkpoint);
-            new LogRescue(disk, directoryOf(name), before, failed.view().endOffset()).run();
+            new LogRescue(
+                            disk,
+                            directoryOf(name),
+                            before,
+                            failed.view().endOffset(),
+                            recoverySalvage(name, old.topicId()))
+                    .run();
         }
         SegmentedLog log = load(name, false, point, start);
         long end = log.view().endOffset();

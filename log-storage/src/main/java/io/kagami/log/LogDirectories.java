@@ -444,6 +444,13 @@ public final class LogDirectories implements LogDirectory {
     }
 
     @Override
+    public List<Path> savedByRecovery() {
+        return open().stream()
+                .flatMap(directory -> directory.savedByRecovery().stream())
+                .toList();
+    }
+
+    @Override
     public void flushDue(long nowMs) {
         open().forEach(directory -> directory.flushDue(nowMs));
     }

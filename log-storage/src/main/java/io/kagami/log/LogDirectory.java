@@ -101,6 +101,9 @@ public interface LogDirectory extends AutoCloseable {
      */
     void checkpoint();
 
+    /** The files with possibly acknowledged records that recovery has truncated. A checkpoint notices their removal. Does not access the disk. */
+    List<Path> savedByRecovery();
+
     /** Rewrites the checkpoints and topic ids that differ from memory. Any thread; blocks. */
     void scrubFiles(FileCheck check, Pace pace) throws Pace.Stopped;
 

@@ -61,6 +61,7 @@ final class LogLoader implements SegmentLoad.Sink {
     private ProducerSnapshots.Loaded snapshot;
     private long unbrokenFrom;
     private long removedEnd;
+    private RecoverySalvage salvage;
     private boolean createdSegment;
     private Optional<StartDigest> digest;
     private List<DamagedRange> damage;
@@ -126,7 +127,8 @@ final class LogLoader implements SegmentLoad.Sink {
                 List.of());
     }
 
-    State load(Before before) throws IOException {
+    State load(Before before, RecoverySalvage salvage) throws IOException {
+        this.salvage = salvage;
         List<Path> listing = new SwapRecovery(disk, directory).run();
         List<Long> bases = List.copyOf(segmentBases(listing));
         refuseIfGone(bases, listing, before);
@@ -440,6 +442,9 @@ final class LogLoader implements SegmentLoad.Sink {
             boolean lost = suspect && gap;
             if (loaded.faultyBytes() > 0 || lost) {
                 refuseIfForced(end, before);
+                if (loaded.faultyBytes() == 0) {
+                    beforeTruncation(bases.get(i + 1), 0, end);
+                }
                 logCut(loaded, before, bases.size() - 1 - i);
                 for (int later = bases.size() - 1; later > i; later--) {
                     Segment.deleteFiles(disk, directory, bases.get(later));
@@ -532,6 +537,11 @@ final class LogLoader implements SegmentLoad.Sink {
     @Override
     public boolean mayBeTornAt(long offset) throws IOException {
         return UnflushedDamage.endOffset(disk, directory, offset) == offset;
+    }
+
+    @Override
+    public void beforeTruncation(long baseOffset, long position, long offset) throws IOException {
+        salvage.save(List.copyOf(segmentBases(disk.list(directory)).tailSet(baseOffset)), position, offset);
     }
 
     /** The history written at the last clean stop; empty when it is missing, corrupt or contradicts the batches. */

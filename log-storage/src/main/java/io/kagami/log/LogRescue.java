@@ -42,12 +42,14 @@ final class LogRescue {
     private final Disk disk;
     private final Path directory;
     private final LogLoader.Before before;
+    private final RecoverySalvage salvage;
     private final ProducerTable producers = ProducerMemory.PROCESS.newTable();
     private EpochHistory epochs = EpochHistory.EMPTY;
     private long knownEnd;
 
     /** @param knownEnd the log had all offsets below it; at least the recovery point */
-    LogRescue(Disk disk, Path directory, LogLoader.Before before, long knownEnd) {
+    LogRescue(Disk disk, Path directory, LogLoader.Before before, long knownEnd, RecoverySalvage salvage) {
+        this.salvage = salvage;
         this.disk = disk;
         this.directory = directory;
         this.before = before;
@@ -147,6 +149,11 @@ final class LogRescue {
             if (endUnknown && parts.size() < survey.parts().size()) {
                 return survey.nextOffset();
             }
+            Optional<Part> torn =
+                    survey.parts().stream().filter(this::mayBeTorn).findFirst();
+            if (torn.isPresent() && !isKnownTail(file, torn.get())) {
+                salvage.save(List.of(base), torn.get().position(), torn.get().startOffset());
+            }
             patch(file::read, base, parts, next == Long.MAX_VALUE);
             return parts.isEmpty() ? base : parts.get(parts.size() - 1).endOffset();
         }
@@ -207,7 +214,7 @@ final class LogRescue {
     private List<Part> flushedParts(List<Part> all) {
         List<Part> parts = new ArrayList<>();
         for (Part part : all) {
-            if (part.kind() == Kind.DAMAGED && part.endOffset() > knownEnd) {
+            if (mayBeTorn(part)) {
                 if (part.startOffset() < knownEnd) {
                     parts.add(new Part(part.kind(), part.position(), part.endPosition(), part.startOffset(), knownEnd));
                 }
@@ -216,6 +223,18 @@ final class LogRescue {
             parts.add(part);
         }
         return parts;
+    }
+
+    private boolean mayBeTorn(Part part) {
+        return part.kind() == Kind.DAMAGED && part.endOffset() > knownEnd;
+    }
+
+    /** Whether placeholders stand for everything from this part on, so that nothing is truncated. */
+    private boolean isKnownTail(DiskFile file, Part part) throws IOException {
+        BatchScan scan = new BatchScan(file::read, part.position(), file.size(), BatchScan.threadWindow());
+        return part.startOffset() < knownEnd
+                && part.endPosition() >= file.size()
+                && (before.clean() || (scan.next() && part.position() + scan.sizeInBytes() == file.size()));
     }
 
     private void fillGap(long from, long to, boolean last) throws IOException, Pace.Stopped {

@@ -29,7 +29,8 @@ final class SalvageFiles {
     /** Beside the partition directories; without a dash, so that it is none. */
     static final String DIRECTORY = "salvage";
 
-    private static final String ENDING = ".batches";
+    static final String ENDING = ".batches";
+
     private static final int CHUNK_BYTES = 1 << 20;
     /** Of a digest, in the name of a file that stands beside another one of the same range. */
     private static final int DIGEST_CHARS = 16;
@@ -51,6 +52,10 @@ final class SalvageFiles {
      * @throws IllegalArgumentException when that is not below the directory of salvaged batches
      */
     Path fileOf(LogName name, UUID topicId, long from, long to, String distinction) {
+        return fileOf(name, topicId, from, to, distinction, ENDING);
+    }
+
+    private Path fileOf(LogName name, UUID topicId, long from, long to, String distinction, String ending) {
         byte[] id = ByteBuffer.allocate(2 * Long.BYTES)
                 .putLong(topicId.getMostSignificantBits())
                 .putLong(topicId.getLeastSignificantBits())
@@ -61,7 +66,7 @@ final class SalvageFiles {
         if (!salvage.equals(directory.getParent())) {
             throw new IllegalArgumentException("batches of '" + name + "' would be salvaged outside of " + salvage);
         }
-        return directory.resolve(file + ENDING);
+        return directory.resolve(file + ending);
     }
 
     /**
@@ -97,12 +102,17 @@ final class SalvageFiles {
     }
 
     /** Fills a new file, forces it, and says how many bytes it has; the digest is that of what it has written. */
-    private interface Source {
+    interface Source {
         long write(Path temporary, MessageDigest digest) throws IOException;
     }
 
     private Optional<SalvageFile> store(PartitionLog log, long from, long to, String suffix, Source source) {
-        Path file = fileOf(log.name(), log.topicId(), from, to, suffix);
+        return store(log.name(), log.topicId(), from, to, suffix, ENDING, source);
+    }
+
+    Optional<SalvageFile> store(
+            LogName name, UUID topicId, long from, long to, String suffix, String ending, Source source) {
+        Path file = fileOf(name, topicId, from, to, suffix, ending);
         Path temporary = file.resolveSibling(file.getFileName() + Checkpoint.TEMPORARY);
         try {
             disk.createDirectory(file.getParent());
@@ -115,7 +125,7 @@ final class SalvageFiles {
             }
             String sha256 = HexFormat.of().formatHex(digest.digest());
             if (disk.exists(file) && !sha256.equals(digestOf(file))) {
-                file = fileOf(log.name(), log.topicId(), from, to, suffix + "-" + sha256.substring(0, DIGEST_CHARS));
+                file = fileOf(name, topicId, from, to, suffix + "-" + sha256.substring(0, DIGEST_CHARS), ending);
             }
             disk.rename(temporary, file);
             disk.forceDirectory(file.getParent());
@@ -125,8 +135,8 @@ final class SalvageFiles {
         } catch (IOException e) {
             discard(temporary, e);
             throw new StorageFault(
-                    "cannot keep the batches of " + log.name() + " from offset " + from + " to " + to + " in " + file
-                            + ": " + FileReason.of(e),
+                    "cannot keep the batches of " + name + " from offset " + from + " to " + to + " in " + file + ": "
+                            + FileReason.of(e),
                     e);
         }
     }

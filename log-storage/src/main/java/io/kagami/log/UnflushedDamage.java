@@ -16,12 +16,13 @@ import java.nio.file.Path;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.LongStream;
 import java.util.zip.CRC32C;
 
 /**
  * Tells corruption above the recovery point from a torn write. A crash only omits bytes: it leaves a short file, or
  * zeros up to the end of a sector or of an append. Later valid batches prove nothing by themselves, because pages
- * reach the disk in any order.
+ * reach the disk in any order. Corruption that passes for a torn write is left to {@link RecoverySalvage}.
  */
 final class UnflushedDamage {
     private static final int SECTOR_BYTES = 512;
@@ -75,9 +76,10 @@ final class UnflushedDamage {
         long bytes = part.endPosition() - part.position();
         boolean endsFile = part.endPosition() == fileBytes;
         if (endsFile && part.endOffset() != nextBase) {
-            // Only the batch itself tells where the log ended.
-            return correctedHeader().stream()
-                    .mapToLong(original -> BatchHeader.lastOffset(original, 0) + 1)
+            // Only the batches themselves tell where the log ended.
+            return LongStream.concat(
+                            correctedHeader().stream().mapToLong(original -> BatchHeader.lastOffset(original, 0) + 1),
+                            endAfterRaisedOffset().stream())
                     .filter(end -> part.startOffset() < end && end <= part.endOffset())
                     .findAny();
         }
@@ -87,6 +89,34 @@ final class UnflushedDamage {
                 || hasValidCrc(bytes)
                 || hasValidCrc(BatchHeader.sizeInBytes(header, 0));
         return corrupt ? OptionalLong.of(part.endOffset()) : OptionalLong.empty();
+    }
+
+    /** The end of the part's second batch, if the first one is valid but overlaps it. A crash cannot raise an offset. */
+    private OptionalLong endAfterRaisedOffset() throws IOException {
+        BatchScan scan = new BatchScan(file, part.position(), part.endPosition(), ByteBuffer.allocate(SECTOR_BYTES));
+        if (!scan.next() || !scan.crcValid() || scan.baseOffset() <= part.startOffset()) {
+            return OptionalLong.empty();
+        }
+        long raised = scan.lastOffset();
+        return scan.next() && scan.crcValid() && scan.baseOffset() <= raised
+                ? OptionalLong.of(scan.lastOffset() + 1)
+                : OptionalLong.empty();
+    }
+
+    /** Whether a batch that claims to reach beyond these bytes ends within them, according to its CRC. */
+    static boolean hasWrongLength(BatchScan.Source file, long from, long to) throws IOException {
+        UnflushedDamage batch = new UnflushedDamage(file, new Part(Kind.DAMAGED, from, to, 0, 0));
+        CRC32C crc = new CRC32C();
+        for (long at = from + CRC_END; at < to; at += BatchScan.WINDOW_BYTES) {
+            for (byte each :
+                    batch.read(at, Math.min(to, at + BatchScan.WINDOW_BYTES)).array()) {
+                crc.update(each);
+                if ((int) crc.getValue() == batch.header.getInt(BatchHeader.MAGIC_END)) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     /** Most intact batches end with one zero, which is the last record's header count. */

@@ -2,13 +2,17 @@ package io.kagami.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Random;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,13 +64,14 @@ class UnflushedDamageTest {
         }
     }
 
-    @Test
-    void aRaisedBaseOffsetAlsoPutsTheNextBatchInDoubt() throws IOException {
+    @ParameterizedTest
+    @CsvSource({"10", "12"})
+    void aRaisedBaseOffsetAlsoPutsTheNextBatchInDoubt(long offset) throws IOException {
         try (RepairedLog log = filled("log")) {
-            log.flip(10, 6);
+            log.flip(offset, 6);
             log.crashAndStart();
             assertThat(log.view().endOffset()).isEqualTo(16);
-            assertThat(log.view().damage()).containsExactly(DamagedRange.pending(10, 14));
+            assertThat(log.view().damage()).containsExactly(DamagedRange.pending(offset, offset + 4));
         }
     }
 
@@ -94,6 +99,79 @@ class UnflushedDamageTest {
             });
             assertThat(log.view().endOffset()).isEqualTo(2);
             RepairedLog.assertIntact(log.log());
+        }
+    }
+
+    private byte[] saved(String ending) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (Stream<Path> files = Files.list(root.resolve("log/salvage/t-0"))) {
+            for (Path file : files.filter(each -> each.toString().endsWith(ending))
+                    .sorted()
+                    .toList()) {
+                bytes.write(Files.readAllBytes(file));
+            }
+        }
+        return bytes.toByteArray();
+    }
+
+    private static byte[] zeroThirdBatch(byte[] bytes) {
+        Arrays.fill(bytes, 2 * BATCH_BYTES, 3 * BATCH_BYTES, (byte) 0);
+        return bytes;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false", "true"})
+    void theValidBatchesAfterZerosAreSalvaged(boolean rescued) throws IOException {
+        try (RepairedLog log = filled("log")) {
+            if (rescued) {
+                log.flip(0, 900);
+            }
+            crashWith(log, 0, UnflushedDamageTest::zeroThirdBatch);
+            assertThat(log.view().endOffset()).isEqualTo(4);
+            assertThat(log.view().damage()).hasSize(rescued ? 1 : 0);
+            ByteBuffer batches = ByteBuffer.wrap(saved(".batches"));
+            assertThat(IntStream.range(0, batches.limit() / BATCH_BYTES)
+                            .mapToObj(i -> batches.slice(i * BATCH_BYTES, BATCH_BYTES)))
+                    .containsExactlyInAnyOrderElementsOf(LongStream.range(3, 8)
+                            .mapToObj(i -> batch(2 * i).build())
+                            .toList());
+
+            log.crashAndStart();
+            assertThat(log.directory().savedByRecovery()).isNotEmpty();
+            for (Path file : log.directory().savedByRecovery()) {
+                Files.delete(file);
+            }
+            log.directory().checkpoint();
+            assertThat(log.directory().savedByRecovery()).isEmpty();
+        }
+    }
+
+    /** The cases are two bits in the last batch, a length before a zeroed tail, and an interrupted append. */
+    @ParameterizedTest
+    @CsvSource({"3, 900, 3, 0", "2, 9, 1, 600", "3, 0, 0, -9"})
+    void invalidBytesAreSavedAndReportedUnlessOnlyAnAppendWasInterrupted(int index, int at, byte bits, int growth)
+            throws IOException {
+        try (RepairedLog log = filled("log")) {
+            byte[] bytes =
+                    Arrays.copyOf(Files.readAllBytes(log.files("0+8[.]log").get(0)), 4 * BATCH_BYTES + growth);
+            bytes[index * BATCH_BYTES + at] ^= bits;
+            crashWith(log, 8, original -> bytes);
+            RepairedLog.assertIntact(log.log());
+            assertThat(saved(".torn")).isEqualTo(Arrays.copyOfRange(bytes, index * BATCH_BYTES, bytes.length));
+            assertThat(log.directory().savedByRecovery()).hasSize(bits == 0 ? 0 : 1);
+        }
+    }
+
+    @Test
+    void validBatchesStayInTheLogUntilTheyCanBeSalvaged() throws IOException {
+        try (RepairedLog log = filled("log")) {
+            Path obstacle = Files.createFile(root.resolve("log/salvage"));
+            crashWith(log, 0, UnflushedDamageTest::zeroThirdBatch);
+            assertThat(log.log().offline()).isTrue();
+            Files.delete(obstacle);
+            log.directory().heal(3_600_000);
+            assertThat(log.view().endOffset()).isEqualTo(4);
+            assertThat(saved(".batches")).hasSize(5 * BATCH_BYTES);
         }
     }
 

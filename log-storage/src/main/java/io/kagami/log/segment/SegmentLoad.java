@@ -30,6 +30,9 @@ public final class SegmentLoad {
         default boolean mayBeTornAt(long offset) throws IOException {
             return true;
         }
+
+        /** The segment is about to lose its bytes from this position on, where the log has this offset. */
+        default void beforeTruncation(long baseOffset, long position, long offset) throws IOException {}
     }
 
     /**
@@ -137,6 +140,7 @@ public final class SegmentLoad {
         }
         checksum.compare(segment, mode.checkCrc() && end >= mode.forcedTo());
         if (valid < fileBytes) {
+            sink.beforeTruncation(segment.baseOffset(), valid, end);
             segment.log().truncate(valid);
             segment.log().force(); // or another power cut could bring the bytes back, behind batches appended meanwhile
         }

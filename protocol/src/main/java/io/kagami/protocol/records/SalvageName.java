@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
 public record SalvageName(long fromOffset, long toOffset, boolean backup) {
     public static final String BACKUP_SUFFIX = "-tailbackup";
 
-    private static final Pattern NAME = Pattern.compile(
-            "[\\w-]{22}-(\\d{1,18})-(\\d{1,18})(" + BACKUP_SUFFIX + ")?(?:-\\p{XDigit}{16}|-handover\\d+)?\\.batches");
+    private static final Pattern NAME = Pattern.compile("[\\w-]{22}-(\\d{1,18})-(\\d{1,18})(" + BACKUP_SUFFIX
+            + ")?(?:-recovery)?(?:-\\p{XDigit}{16}|-handover\\d+)?\\.batches");
 
     /** A name that no broker has given stands for all offsets. */
     public static SalvageName parse(String fileName) {

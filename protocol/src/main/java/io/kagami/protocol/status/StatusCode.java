@@ -518,6 +518,9 @@ public enum StatusCode {
             "offsets {firstOffset} to {lastOffset} are affected by damage of which no intact copy was found, so consumers miss records",
             Remedy.ACKNOWLEDGE_LOSS),
     DAMAGE_REPAIRED("damage was found and repaired (segments: {count})"),
+    RECOVERY_SALVAGED(
+            "recovery truncated a log at a torn or damaged write, and saved the bytes after it in {file}",
+            Remedy.REVIEW_RECOVERY_FILE),
     FILE_DAMAGED("the file {file} is damaged and cannot be rewritten", Remedy.FIX_DISK_AND_SCRUB),
     SCRUB_INCOMPLETE("the scrub could not verify {count} of the logs, first {reason}", Remedy.FIX_DISK_AND_SCRUB),
     SCRUB_OVERDUE("no scrub pass has been completed for {days} days", Remedy.RUN_SCRUB),

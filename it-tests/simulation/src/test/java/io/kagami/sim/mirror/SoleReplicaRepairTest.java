@@ -63,6 +63,26 @@ class SoleReplicaRepairTest extends DamageScenarios {
     }
 
     @Test
+    void damageThatPassesForATornWriteIsSavedAndIsNoLoss() {
+        onOneNode(() -> {
+            produce(2);
+            world.awaitEqual();
+            Node node = leader();
+            node.kill();
+            Located last = batch(node, SEGMENTS, 1);
+            Harm.VALUE.to(last);
+            Decay.flip(last.file(), last.endPosition() - 3, 0);
+            world.restartAll();
+            world.awaitEqual();
+
+            assertRepaired();
+            assertThat(world.operator.check("all").findings())
+                    .anyMatch(found -> found.notice().is(StatusCode.RECOVERY_SALVAGED));
+            assertThat(checkErrors()).noneMatch(notice(StatusCode.RECOVERY_SALVAGED));
+        });
+    }
+
+    @Test
     void theSourceRepairsSealedSegmentsAndTheTail() {
         onOneNode(() -> {
             for (Harm harm : Harm.values()) {
