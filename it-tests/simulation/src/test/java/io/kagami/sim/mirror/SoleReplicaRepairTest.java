@@ -12,6 +12,7 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.disk.Decay;
+import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.NodeFiles;
 import io.kagami.sim.world.NodeFiles.Located;
@@ -69,6 +70,8 @@ class SoleReplicaRepairTest extends DamageScenarios {
             world.awaitEqual();
             Node node = leader();
             node.kill();
+            // The auditor expects no truncation after a kill, so the scenario compares what a consumer gets.
+            world.auditor.waive(Invariant.NO_UNASKED_TRUNCATION);
             Located last = batch(node, SEGMENTS, 1);
             Harm.VALUE.to(last);
             Decay.flip(last.file(), last.endPosition() - 3, 0);
