@@ -347,7 +347,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit for {{ $labels.resource }}."
-          remedy: "Look up the resource under Capacity warnings in docs/reference/limits.md."
+          remedy: "Look up the resource under Capacity warnings in docs/operate/sizing.md."
 
       - alert: KagamiCleanerFailed
         expr: kagami_cleaner_failed_logs > 0
