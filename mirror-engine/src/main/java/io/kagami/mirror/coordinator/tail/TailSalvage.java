@@ -39,6 +39,11 @@ public final class TailSalvage {
 
     /** @param problem why the partition's tail cannot be saved any further now, or null */
     private record Progress(Tail tail, long records, boolean continues, Notice problem) {
+        /** No batch identifies such a position, so it is not stored: a later reuse of its offsets could not be noticed. */
+        boolean isInGap() {
+            return continues && tail.savedHash() == 0;
+        }
+
         Progress end(Notice cause) {
             return new Progress(tail, records, false, cause);
         }
@@ -117,7 +122,9 @@ public final class TailSalvage {
         long to = reading.stableOffset();
         return flow.iterate(
                         new Progress(tail, 0, tail.savedOffset() < to, null),
-                        sum -> !sum.continues() || mirror.executor().elapsedMs() >= deadlineMs,
+                        sum -> !sum.continues()
+                                || (mirror.executor().elapsedMs() >= deadlineMs
+                                        && (!sum.isInGap() || sum.tail().savedOffset() == tail.savedOffset())),
                         sum -> step(reading, sum, to).exceptionally(failure -> sum.end(notSaved(failure))))
                 .thenApply(sum ->
                         sum.continues() || sum.problem() != null || sum.tail().savedOffset() >= tail.endOffset()
@@ -133,11 +140,12 @@ public final class TailSalvage {
                     Failpoint.reached("salvage:after-ledger");
                     int hash = step.nextOffset() == tail.savedOffset() ? tail.savedHash() : step.lastHash();
                     Tail saved = tail.savedTo(step.nextOffset(), reading.leaderEpoch(), hash);
+                    Progress next = new Progress(saved, sum.records() + step.records(), step.nextOffset() < to, null);
+                    if (next.isInGap()) {
+                        return completedFuture(next);
+                    }
                     tails.stored().put(id.topicId(), id.partition(), saved);
-                    return tails.stored()
-                            .flush()
-                            .thenApply(stored ->
-                                    new Progress(saved, sum.records() + step.records(), step.nextOffset() < to, null));
+                    return tails.stored().flush().thenApply(stored -> next);
                 });
     }
 
