@@ -138,7 +138,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The source of mirror {{ $labels.mirror }} has {{ $value }} records of stopped topics that the destination lacks."
+          summary: "The source of mirror {{ $labels.mirror }} has up to {{ $value }} records of stopped topics that the destination lacks."
           remedy: "Unless this is a drill, stop the source's producers and save the records with kagami mirrors salvage --topics all -- {{ $labels.mirror }}"
 
       - alert: KagamiForwardingUnavailable

@@ -58,7 +58,7 @@ final class ConfigReference {
             ### TLS and SASL
 
             A mirror knows these Kafka client configs for its connections to the source. Some are refused or have no effect, as the last column states.
-            Files, URLs and classes must be [allowed by the broker](source-security.md#what-a-mirror-config-cannot-do).
+            Files, URLs and classes must be [allowed by the broker](../mirror/secured-source.md#what-a-mirror-config-cannot-do).
 
             | Key | Type | Restriction |
             |---|---|---|

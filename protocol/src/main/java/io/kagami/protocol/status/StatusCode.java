@@ -247,7 +247,7 @@ public enum StatusCode {
             "the source has received {records} records since the drain, which are not mirrored: {topics}",
             Remedy.MOVE_PRODUCERS),
     SOURCE_TAIL(
-            "the source has {records} records of stopped topics that the destination lacks: {topics}",
+            "the source has up to {records} records of stopped topics that the destination lacks: {topics}",
             Remedy.SALVAGE_TAIL),
     TAIL_SAVED("saved {records} records that only the source had"),
     TAIL_CONTINUES("more records remain to be saved; repeat the command"),
