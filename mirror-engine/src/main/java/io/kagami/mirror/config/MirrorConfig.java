@@ -32,6 +32,7 @@ import org.apache.kafka.common.protocol.Errors;
  * @param keepsCut {@code failover.consistent} is true, or {@code failover.mode} is {@code consistent}
  * @param cutStallMs {@code failover.consistent.stall.ms}
  * @param propertiesExclude topic overrides that are never taken from the source
+ * @param loginsExclude includes the users that need no login
  * @param filters the patterns of each filter key that is set
  * @param security the security keys as they are stored, with secrets encrypted
  * @param problems invalid values; the mirror does not connect while there are any
@@ -60,6 +61,7 @@ public record MirrorConfig(
         boolean keepsCut,
         int cutStallMs,
         TopicSelector propertiesExclude,
+        TopicSelector loginsExclude,
         Map<MirrorKey, List<String>> filters,
         Map<String, String> security,
         List<String> problems) {

@@ -72,6 +72,7 @@ public final class MirrorConfigReader {
                         || failover.mode() == FailoverChoice.Mode.CONSISTENT,
                 number(MirrorKey.CUT_STALL, 10_000, Integer.MAX_VALUE),
                 propertiesExclude(),
+                loginsExclude(),
                 Collections.unmodifiableMap(filters),
                 security(),
                 List.copyOf(problems));
@@ -244,6 +245,13 @@ public final class MirrorConfigReader {
         // A config that is excluded under one of its names is excluded under both.
         patterns.addAll(List.of(ConfigRules.UNCLEAN_ELECTION, ConfigRules.UNCLEAN_ELECTION_ALIAS));
         return syntaxError(patterns).isEmpty() ? TopicSelector.of(patterns, List.of()) : listed;
+    }
+
+    /** It is not among the filters, because it selects nothing that is mirrored. */
+    private TopicSelector loginsExclude() {
+        List<String> patterns = patterns(MirrorKey.LOGINS_EXCLUDE);
+        filters.remove(MirrorKey.LOGINS_EXCLUDE);
+        return TopicSelector.of(patterns, List.of());
     }
 
     private List<String> servers() {

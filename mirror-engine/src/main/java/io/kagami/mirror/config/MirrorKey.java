@@ -166,6 +166,11 @@ public enum MirrorKey {
             "",
             ConfigDef.Type.STRING,
             "ACLs that are neither added nor deleted, in the syntax of acls.include. `*` turns the ACL sync off."),
+    LOGINS_EXCLUDE(
+            "logins.exclude",
+            "",
+            ConfigDef.Type.LIST,
+            "Regular expressions for users, with or without `User:`, that need not log in after a failover. `.*` turns the check of logins off."),
     GROUPS_EXCLUDE(
             "groups.exclude",
             "",

@@ -38,6 +38,8 @@ public enum Feature {
     ABSENT_PARTITIONS(7),
     /** A mirror's configs store its failover, and requests can override them. */
     STORED_FAILOVER(7),
+    /** A check requests the listeners of each broker and the users of the source, and a mirror config excludes principals. */
+    LOGIN_CHECK(7),
     /** The tail of a stopped topic on its source is stored and can be salvaged. */
     SOURCE_TAIL(7);
 

@@ -40,6 +40,8 @@ public enum FindingKind {
     LAG,
     /** Entries in the loss ledger. */
     LEDGER,
+    /** The logins and rights of applications. */
+    LOGINS,
     /** Offsets below the log start offset of one cluster. */
     LOG_START,
     /** A mirror config that is ignored or recommended. */

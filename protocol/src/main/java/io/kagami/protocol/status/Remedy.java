@@ -121,7 +121,15 @@ public enum Remedy {
     CHECK_SOURCE_DEFAULT("Check that the source also sets allow.everyone.if.no.acl.found"),
     CHECK_SUPER_USERS("Check that they are also the source's"),
     UNLOCK_TOPICS("Repair the sync, or delete each topic's DENY for User:* with `kagami acls remove ...`"),
-    CREATE_CREDENTIALS("Create them with `kagami users create ...`"),
+    CREATE_CREDENTIALS(
+            "Import them, create them with `kagami users create ...`, or list them in the mirror's logins.exclude"),
+    DELETE_CREDENTIALS("Delete them, import the users with --prune, or list them in the mirror's logins.exclude"),
+    OFFER_LOGIN(
+            "Set listeners, sasl.enabled.mechanisms and ssl.client.auth on every node, or list the principals in the mirror's logins.exclude"),
+    ADD_LOGIN(
+            "Add their users, mechanism or mapping rules. If they are unused, delete their ACLs or list them in the mirror's logins.exclude"),
+    GRANT_RIGHTS("Sync or create the ACLs, and compare the mapping rules and super.users of both clusters"),
+    TRY_LOGIN("Repeat the check with --as and the application's client file"),
     AWAIT_REPAIR(
             "The repair is automatic. If it waits for a node, start it, reassign the partition without it, or repeat a blocked failover with --force."
                     + " If it waits for the source, start that or fail over"),

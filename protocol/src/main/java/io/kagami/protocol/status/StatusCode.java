@@ -374,8 +374,29 @@ public enum StatusCode {
             "only super users can use these topics, because their ACLs were never synced: {topics}",
             Remedy.UNLOCK_TOPICS),
     MISSING_CREDENTIALS(
-            "SCRAM credentials exist on the source only and cannot be mirrored: {principals}",
-            Remedy.CREATE_CREDENTIALS),
+            "SCRAM credentials exist on the source only: {principals}< ({mechanism})>", Remedy.CREATE_CREDENTIALS),
+    EXTRA_CREDENTIALS(
+            "these SCRAM users can log in, although the source has deleted them or never had them: {principals}",
+            Remedy.DELETE_CREDENTIALS),
+    LOGIN_NOT_OFFERED(
+            "no working listener< of node {nodes}> offers {methods}, which the source does<, for {principals}>",
+            Remedy.OFFER_LOGIN),
+    LOGIN_IMPOSSIBLE(
+            "no listener< of node {nodes}> can authenticate these principals of the source's ACLs: {principals}",
+            Remedy.ADD_LOGIN),
+    LOGIN_WITHOUT_RIGHTS(
+            "the destination's ACLs allow nothing on the mirrored topics to {principals}", Remedy.GRANT_RIGHTS),
+    LOGIN_SETTING_DIFFERS(
+            "listener {listener} has {key}={value}, but the source has {sourceValue}, so clients may be refused or get other names",
+            Remedy.TRY_LOGIN),
+    LOGIN_UNPROVEN("the logins of {principals} are unproven, because {reason}", Remedy.TRY_LOGIN),
+    LOGINS_UNKNOWN("the logins are not fully checked, because {what} cannot be read: {reason}"),
+    CLIENT_LOGIN_FAILED("{file} cannot log in< to listener {listener}>< on node {nodes}>: {reason}"),
+    CLIENT_LISTENER_UNKNOWN(
+            "{file} works on listener {listeners} only; name the application's listener with --listener"),
+    CLIENT_RIGHTS_MISSING("{file} has these rights on the source only: {rights}", Remedy.GRANT_RIGHTS),
+    CLIENT_RIGHTS_EXTRA("{file} has these rights on the destination only: {rights}"),
+    CLIENT_NOT_COMPARED("the rights of {file} are not compared: {reason}"),
     CREDENTIALS_UNKNOWN("the source's SCRAM users cannot be listed: {reason}"),
 
     // Findings of a plan

@@ -46,6 +46,8 @@ public final class ConfigAdmission {
             Feature.FAILOVER_OPTIONS,
             MirrorKey.CUT_STALL,
             Feature.FAILOVER_OPTIONS,
+            MirrorKey.LOGINS_EXCLUDE,
+            Feature.LOGIN_CHECK,
             MirrorKey.FAILOVER_MODE,
             Feature.STORED_FAILOVER,
             MirrorKey.FAILOVER_GAP,
@@ -204,6 +206,7 @@ public final class ConfigAdmission {
                             PRIORITY_TOPICS,
                             GROUPS_INCLUDE,
                             GROUPS_EXCLUDE,
+                            LOGINS_EXCLUDE,
                             PROPERTIES_EXCLUDE -> MirrorConfigReader.entries(value);
                     case ACLS_INCLUDE, ACLS_EXCLUDE -> AclRules.patterns(value);
                     default -> List.of();
