@@ -27,6 +27,13 @@ public final class StatusHelp {
             case CUT_ABSENT, CUT_OLD ->
                 "A check fails without a cut, or with one that is older than both --max-lag and 5 seconds."
                         + " Mirroring and a failover with --covered-offsets still work.";
+            case CUT_DISCARDS_MUCH ->
+                "The time runs from the first dropped commit to the last dropped commit or truncated plain record."
+                        + " The outage does not count. A plain record with an implausible timestamp counts all the time"
+                        + " from the cut to the source's last response.";
+            case CUT_GROUPS_UNSET ->
+                "Such a group had no offset at the cut, its ID belongs to a group of another type on this cluster,"
+                        + " or its coordinator is full. Set its offsets before it starts.";
             case CUT_RECOMMENDED, CUT_PRODUCERS_UNKNOWN ->
                 "A plan sees the producers that the source remembers, by default for a day, and none before Kafka 2.8.";
 
@@ -38,6 +45,9 @@ public final class StatusHelp {
             case TOPIC_DELETED -> "Kagami does not mirror deletions. A check warns, and other topics are not affected.";
             case RETENTION_GAP, RETENTION_GAP_HALTED, RETENTION_GAP_KEPT ->
                 "The source's retention or a DeleteRecords request has overtaken the mirror.";
+            case OFFSET_OUT_OF_RANGE ->
+                "After an unclean election, the source's log can end below the topic's start position. See"
+                        + " docs/mirror/set-up.md#copy-only-recent-records.";
             case EPOCH_JUMPED -> "Find out why the source reports such a high epoch before you accept it.";
             case READ_DENIED -> "The mirror retries until the ACL exists.";
             case CORRUPT_BATCH, FETCH_TOO_LARGE, FETCH_FAILED ->
@@ -66,6 +76,14 @@ public final class StatusHelp {
             case CONFIGS_WERE_DENIED -> "Check that the mirror's principal has DESCRIBE_CONFIGS on the source's topic.";
             case GROUPS_SKIPPED, GROUPS_AHEAD ->
                 "Consumers have used the destination. See docs/mirror/what-is-synced.md.";
+            case PARTITIONS_NOT_COVERED, GROUPS_NOT_COVERED ->
+                "Without a covered sync, as during the first copy, groups go back to the oldest sync that is kept."
+                        + " See docs/mirror/what-is-synced.md#covered-offsets.";
+            case GROUPS_DENIED, SYNC_GROUP_DENIED ->
+                "This fails the drain of the group's topics, or of all topics if the group was never synced.";
+            case SOURCE_TAIL, SOURCE_WRITTEN ->
+                "The last count remains while the source is unreachable. Records that the source deletes no longer"
+                        + " count, so the report can end although they were never saved.";
             case COMPACTION_GAP -> "The mirror may have missed tombstones that the source has since removed.";
             case SCRUB_INCOMPLETE -> "`kagami storage scrub --status` names a skipped log. Bring that log online.";
             case SIZE_UNKNOWN, SIZE_ESTIMATED, FREE_SPACE_UNKNOWN, DISK_TOO_SMALL ->
