@@ -92,7 +92,7 @@ public final class AuditLog {
 
     /** Denials are sampled, because clients retry them. */
     public void accessDenied(Session session, AclOperation operation, AclResource type, String name) {
-        if (sample(List.of(session.user(), operation, type, name))) {
+        if (sample(List.of(session.principal(), operation, type, name))) {
             record(
                     "access.denied",
                     Actor.of(session),

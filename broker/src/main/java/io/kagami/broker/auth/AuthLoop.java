@@ -1,31 +1,35 @@
 package io.kagami.broker.auth;
 
+import io.kagami.protocol.security.LoginPlugins;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 
-/** Threads for what would block an event loop: verifying tokens and tickets, and reloading certificates. They start on first use. */
+/** Threads for what would block an event loop: some reload certificates, and separate pools verify logins. They start on first use. */
 final class AuthLoop implements AutoCloseable {
     private static final int THREADS = 4;
-    private static final int QUEUED_BYTES_MAX = 16 << 20;
-    private static final int TASK_BYTES = 1024;
 
     private final ScheduledExecutorService threads =
             Executors.newScheduledThreadPool(THREADS, new DefaultThreadFactory("auth-loop", true));
-    private final Semaphore queuedBytes = new Semaphore(QUEUED_BYTES_MAX);
+    private final List<LoginPool> pools = new CopyOnWriteArrayList<>();
+    private final LoginPlugins plugins;
+    private final int pluginThreads;
 
-    /** Returns empty if too many logins are already waiting. */
-    <T> Optional<CompletableFuture<T>> submit(int tokenBytes, Supplier<T> task) {
-        int bytes = tokenBytes + TASK_BYTES;
-        return queuedBytes.tryAcquire(bytes)
-                ? Optional.of(CompletableFuture.supplyAsync(task, threads)
-                        .whenComplete((result, failure) -> queuedBytes.release(bytes)))
-                : Optional.empty();
+    AuthLoop(LoginPlugins plugins, int pluginThreads) {
+        this.plugins = plugins;
+        this.pluginThreads = pluginThreads;
+    }
+
+    /** Built-in mechanisms compute, whereas plug-ins mostly wait for a server. */
+    LoginPool newPool(String name, boolean callsPlugin) {
+        LoginPool pool = callsPlugin
+                ? new LoginPool(name, pluginThreads, Login.TIMEOUT_MS, plugins.classLoader())
+                : new LoginPool(name, THREADS, Login.TIMEOUT_MS, AuthLoop.class.getClassLoader());
+        pools.add(pool);
+        return pool;
     }
 
     void every(long intervalMs, Runnable task) {
@@ -35,5 +39,6 @@ final class AuthLoop implements AutoCloseable {
     @Override
     public void close() {
         threads.shutdown();
+        pools.forEach(LoginPool::close);
     }
 }

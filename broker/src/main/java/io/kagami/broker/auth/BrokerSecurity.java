@@ -5,6 +5,7 @@ import io.kagami.broker.ConfigFault;
 import io.kagami.broker.audit.AuditLog;
 import io.kagami.broker.audit.AuditLoop;
 import io.kagami.broker.config.ListenerSecurityConfig;
+import io.kagami.broker.config.LoginPluginConfig;
 import io.kagami.broker.config.SecurityConfig;
 import io.kagami.broker.core.cluster.AclTable;
 import io.kagami.broker.core.cluster.SecurityState;
@@ -14,6 +15,7 @@ import io.kagami.broker.net.ConnectionSecurity;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.security.CertificateExpiry;
+import io.kagami.protocol.security.LoginPlugins;
 import io.kagami.protocol.security.ScramCredentials;
 import io.kagami.protocol.security.ServerTls;
 import io.micrometer.core.instrument.Counter;
@@ -34,7 +36,7 @@ public final class BrokerSecurity implements AutoCloseable {
     private final Optional<Authorizer> authorizer;
     private final Supplier<SecurityState> state;
     private final ScramCredentials.Store credentials;
-    private final AuthLoop workers = new AuthLoop();
+    private final AuthLoop workers;
     private final AuditLoop auditWriter;
     private final AuditLog audit;
     private final Counter denials;
@@ -56,6 +58,9 @@ public final class BrokerSecurity implements AutoCloseable {
             MeterRegistry registry) {
         SecurityConfig config = broker.security();
         requireWritable(config.auditLog().toAbsolutePath(), broker.metadataDir().toAbsolutePath());
+        LoginPluginConfig pluginConfig = LoginPluginConfig.from(broker);
+        LoginPlugins plugins = pluginConfig.plugins();
+        this.workers = new AuthLoop(plugins, pluginConfig.threads());
         this.authorizer = config.authorizer();
         this.state = state;
         this.credentials = new ScramUsers(state, scramUsers);
@@ -65,6 +70,7 @@ public final class BrokerSecurity implements AutoCloseable {
         this.controller = config.controller();
         this.context = new LoginContext(
                 workers,
+                plugins,
                 audit,
                 registry.counter("kagami.authentication.failures"),
                 clock,
@@ -72,7 +78,7 @@ public final class BrokerSecurity implements AutoCloseable {
                 broker.requestBytesMax());
         try {
             config.listeners().stream()
-                    .filter(ListenerSecurityConfig::isSecured)
+                    .filter(ListenerSecurityConfig::hasLogin)
                     .forEach(listener ->
                             listeners.put(listener.name(), new SecuredListener(listener, context, credentials)));
         } catch (RuntimeException e) {
@@ -119,7 +125,7 @@ public final class BrokerSecurity implements AutoCloseable {
      */
     public ConnectionSecurity openController(int requestBytesMax) {
         ListenerSecurityConfig config = controller.orElseThrow();
-        if (config.isSecured()) {
+        if (config.hasLogin()) {
             listeners.put(
                     config.name(),
                     new SecuredListener(config, context.withRequestBytesMax(requestBytesMax), credentials));

@@ -118,7 +118,7 @@ final class SaslSession implements BiFunction<Request, Session, CompletionStage<
             return reject(
                     "the mechanism is not enabled", response.setErrorCode(Errors.UNSUPPORTED_SASL_MECHANISM.code()));
         }
-        attempt = new SaslAttempt(enabled.get());
+        attempt = new SaslAttempt(enabled.get(), listener.saslBuilder(channel, session));
         bareTokens = version == 0;
         state = State.TOKEN;
         return completedFuture(response);
@@ -139,14 +139,8 @@ final class SaslSession implements BiFunction<Request, Session, CompletionStage<
         if (!current.blocks()) {
             return onStep(current.evaluate(token));
         }
-        Optional<CompletableFuture<SaslAttempt.Step>> step =
-                context.workers().submit(token.length, () -> current.evaluate(token));
-        if (step.isEmpty()) {
-            // Clients retry after a disconnect, but not after an authentication error.
-            abort("too many logins are waiting");
-            return CompletableFuture.failedFuture(new CloseConnection("too many logins are waiting"));
-        }
-        return step.get().thenComposeAsync(this::onStep, channel.eventLoop());
+        return login.runOn(listener.pool(mechanism), token.length, () -> current.evaluate(token))
+                .thenComposeAsync(this::onStep, channel.eventLoop());
     }
 
     private CompletionStage<SaslAuthenticateResponseData> onStep(SaslAttempt.Step step) {
@@ -160,7 +154,7 @@ final class SaslSession implements BiFunction<Request, Session, CompletionStage<
         if (!(step instanceof SaslAttempt.Complete complete)) {
             return rejectCredentials(((SaslAttempt.Rejected) step).reason());
         }
-        if (loggedIn && !complete.user().equals(session.user())) {
+        if (loggedIn && !complete.principal().toString().equals(session.principal())) {
             return rejectCredentials(
                     "re-authentication cannot change the principal " + Printable.shorten(session.principal()));
         }
@@ -179,7 +173,7 @@ final class SaslSession implements BiFunction<Request, Session, CompletionStage<
                         Math.max(1, expiry - context.clock().millis())));
         if (!loggedIn) {
             loggedIn = true;
-            login.succeed(complete.user());
+            login.succeed(complete.principal());
             channel.pipeline().remove(SaslGate.class);
             channel.pipeline().get(FrameDecoder.class).limit(context.requestBytesMax());
         }

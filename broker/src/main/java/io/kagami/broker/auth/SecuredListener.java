@@ -16,26 +16,41 @@ import io.kagami.protocol.security.ServerTls;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.ssl.SslHandler;
+import java.net.InetAddress;
 import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
+import java.util.function.Function;
+import javax.net.ssl.SSLSession;
+import javax.security.sasl.SaslServer;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.security.auth.AuthenticationContext;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.apache.kafka.common.security.auth.PlaintextAuthenticationContext;
+import org.apache.kafka.common.security.auth.SaslAuthenticationContext;
+import org.apache.kafka.common.security.auth.SslAuthenticationContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The certificates and SASL mechanisms of one listener, which it installs on each new connection. */
+/** The certificates, SASL mechanisms and principal builder of one listener, which it installs on each new connection. */
 final class SecuredListener implements ConnectionSecurity, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SecuredListener.class);
     private static final long RELOAD_INTERVAL_MS = 3000;
 
     private final ListenerSecurityConfig config;
     private final LoginContext context;
-    /** Null on SASL_PLAINTEXT. */
+    /** Null without TLS. */
     private final ServerTls tls;
 
     private final Map<String, ServerMechanism> mechanisms = new HashMap<>();
+    /** By mechanism, or by the protocol on a listener without SASL. */
+    private final Map<String, LoginPool> pools = new HashMap<>();
+
+    private final Optional<Function<AuthenticationContext, KafkaPrincipal>> builder;
     private String reloadError;
 
     SecuredListener(ListenerSecurityConfig config, LoginContext context, ScramCredentials.Store credentials) {
@@ -43,8 +58,13 @@ final class SecuredListener implements ConnectionSecurity, AutoCloseable {
         this.context = context;
         try {
             tls = config.usesTls() ? new ServerTls(config.tls()) : null;
-            config.mechanisms()
-                    .forEach(name -> mechanisms.put(name, ServerMechanism.open(name, config.sasl(name), credentials)));
+            config.mechanisms().forEach(name -> mechanisms.put(name, open(name, credentials)));
+            builder = config.builderClass().map(name -> context.plugins().builder(name, config.forPlugin(null)));
+            for (String name : config.usesSasl() ? config.mechanisms() : List.of(config.protocol().name)) {
+                boolean callsPlugin =
+                        builder.isPresent() || config.handlerClass(name).isPresent();
+                pools.put(name, context.workers().newPool(config.name() + "/" + name, callsPlugin));
+            }
         } catch (SecurityFault e) {
             close();
             throw new ConfigFault("listener " + config.name() + ": " + e.getMessage(), e);
@@ -52,6 +72,41 @@ final class SecuredListener implements ConnectionSecurity, AutoCloseable {
         if (tls != null) {
             context.workers().every(RELOAD_INTERVAL_MS, this::reload);
         }
+    }
+
+    private ServerMechanism open(String name, ScramCredentials.Store credentials) {
+        return config.handlerClass(name)
+                .map(handler -> context.plugins().mechanism(name, handler, config.forPlugin(name), credentials))
+                .orElseGet(() -> ServerMechanism.open(name, config.sasl(name), credentials));
+    }
+
+    LoginPool pool(String mechanism) {
+        return pools.get(mechanism);
+    }
+
+    /** Builds the principal of a complete exchange on this connection. Empty without a plug-in. */
+    Optional<Function<SaslServer, KafkaPrincipal>> saslBuilder(Channel channel, Session session) {
+        return builder.map(plugin -> {
+            Optional<SSLSession> tlsSession = tlsSession(channel);
+            return server -> plugin.apply(new SaslAuthenticationContext(
+                    server, config.protocol(), session.peer().getAddress(), kafkaName(), tlsSession));
+        });
+    }
+
+    private AuthenticationContext contextWithoutSasl(Channel channel, Session session) {
+        InetAddress client = session.peer().getAddress();
+        return tls == null
+                ? new PlaintextAuthenticationContext(client, kafkaName())
+                : new SslAuthenticationContext(tlsSession(channel).orElseThrow(), client, kafkaName());
+    }
+
+    private String kafkaName() {
+        return config.name().toUpperCase(Locale.ROOT);
+    }
+
+    private static Optional<SSLSession> tlsSession(Channel channel) {
+        return Optional.ofNullable(channel.pipeline().get(SslHandler.class))
+                .map(handler -> handler.engine().getSession());
     }
 
     ListenerSecurityConfig config() {
@@ -93,10 +148,18 @@ final class SecuredListener implements ConnectionSecurity, AutoCloseable {
         if (tls != null) {
             SslHandler handler = tls.newHandler(channel.alloc());
             pipeline.addBefore(PLAINTEXT_HANDLER, TLS_HANDLER, handler)
-                    .addBefore(PLAINTEXT_HANDLER, "tls-gate", new TlsGate(tls, handler, login, config.usesSasl()))
+                    .addBefore(
+                            PLAINTEXT_HANDLER,
+                            "tls-gate",
+                            new TlsGate(tls, handler, login, config.usesSasl() || builder.isPresent()))
                     .addAfter(PLAINTEXT_HANDLER, "regions", new RegionCopier());
         }
         if (!config.usesSasl()) {
+            builder.ifPresent(plugin -> pipeline.addBefore(
+                    CODEC_HANDLER,
+                    "principal-gate",
+                    new PrincipalGate(
+                            login, pool(config.protocol().name), plugin, () -> contextWithoutSasl(channel, session))));
             return handlers;
         }
         session.requireLogin();

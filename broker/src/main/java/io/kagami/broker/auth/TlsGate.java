@@ -11,6 +11,7 @@ import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import javax.net.ssl.SSLException;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /** Follows the TLS handler. Takes the user from the client certificate, and passes on no data before that has succeeded. */
 final class TlsGate extends ChannelInboundHandlerAdapter {
@@ -19,14 +20,15 @@ final class TlsGate extends ChannelInboundHandlerAdapter {
     private final ServerTls tls;
     private final SslHandler handler;
     private final Login login;
-    private final boolean saslFollows;
+    private final boolean loginFollows;
     private boolean open;
 
-    TlsGate(ServerTls tls, SslHandler handler, Login login, boolean saslFollows) {
+    /** @param loginFollows whether SASL or a plug-in determines the principal instead */
+    TlsGate(ServerTls tls, SslHandler handler, Login login, boolean loginFollows) {
         this.tls = tls;
         this.handler = handler;
         this.login = login;
-        this.saslFollows = saslFollows;
+        this.loginFollows = loginFollows;
     }
 
     @Override
@@ -49,8 +51,10 @@ final class TlsGate extends ChannelInboundHandlerAdapter {
 
     private void admit(ChannelHandlerContext ctx) {
         try {
-            if (!saslFollows) {
-                login.succeed(tls.user(handler.engine().getSession()).orElse(Session.ANONYMOUS));
+            if (!loginFollows) {
+                login.succeed(new KafkaPrincipal(
+                        KafkaPrincipal.USER_TYPE,
+                        tls.user(handler.engine().getSession()).orElse(Session.ANONYMOUS)));
             }
             open = true;
         } catch (IOException | RuntimeException e) {

@@ -205,6 +205,18 @@ public enum BrokerKey {
             ints(0),
             Update.READ_ONLY,
             "Delay before the response to a failed SASL login."),
+    LOGIN_PLUGINS(
+            "sasl.plugin.path",
+            "",
+            any(ConfigDef.Type.LIST),
+            Update.READ_ONLY,
+            "JAR files, or directories of them, with the callback handlers and principal builders of listeners."),
+    LOGIN_PLUGIN_THREADS(
+            "sasl.plugin.threads",
+            "64",
+            ints(1, 1024),
+            Update.READ_ONLY,
+            "Concurrent plug-in calls for each listener and mechanism."),
     AUDIT_LOG(
             "audit.log.file",
             "",

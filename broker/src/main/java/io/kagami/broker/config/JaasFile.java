@@ -41,10 +41,10 @@ public final class JaasFile {
             "OAUTHBEARER", OAuthBearerLoginModule.class.getName(),
             "GSSAPI", "com.sun.security.auth.module.Krb5LoginModule");
 
-    private record Login(String listener, String mechanism) {
+    private record Login(String listener, String mechanism, boolean hasPlugin) {
         /** The other mechanisms can admit clients without a JAAS entry. */
         boolean needsEntry() {
-            return mechanism.equals("PLAIN") || mechanism.equals("GSSAPI");
+            return (mechanism.equals("PLAIN") && !hasPlugin) || mechanism.equals("GSSAPI");
         }
 
         String key() {
@@ -70,7 +70,9 @@ public final class JaasFile {
         try {
             file = read(location);
         } catch (ConfigFault e) {
-            if (logins.stream().anyMatch(Login::needsEntry)) {
+            // The options of OAUTHBEARER or of a plug-in may restrict who logs in.
+            if (logins.stream()
+                    .anyMatch(login -> login.hasPlugin() || !login.mechanism().startsWith("SCRAM"))) {
                 throw e;
             }
             warnings.accept(e.getMessage());
@@ -82,6 +84,11 @@ public final class JaasFile {
                     .or(() -> Optional.ofNullable(file.getAppConfigurationEntry(SECTION)))
                     .map(List::of)
                     .orElse(List.of());
+            if (section.stream().anyMatch(module -> !MODULES.containsValue(module.getLoginModuleName()))) {
+                throw new ConfigFault(where + ": the section " + ownSection + " or " + SECTION
+                        + " has a custom login module, which Kagami would not enforce. If a plug-in reads it, move it to "
+                        + login.key() + "; otherwise remove it");
+            }
             Optional<String> entry = entry(login.mechanism(), section);
             if (entry.isPresent()) {
                 entries.put(login.key(), new ServerFile.Entry(entry.get(), where));
@@ -112,7 +119,10 @@ public final class JaasFile {
                 .filter(mechanism -> MODULES.containsKey(mechanism)
                         && listener.value(mechanism, SaslConfigs.SASL_JAAS_CONFIG)
                                 .isEmpty())
-                .forEach(mechanism -> logins.add(new Login(listener.name(), mechanism)));
+                .forEach(mechanism -> logins.add(new Login(
+                        listener.name(),
+                        mechanism,
+                        listener.handlerClass(mechanism).isPresent())));
     }
 
     private static Configuration read(String location) {

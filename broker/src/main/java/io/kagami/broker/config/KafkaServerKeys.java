@@ -1,6 +1,8 @@
 package io.kagami.broker.config;
 
+import io.kagami.protocol.security.LoginPlugins;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -27,6 +29,15 @@ final class KafkaServerKeys {
             "rsm.config.",
             "rlmm.config.");
 
+    private static final Set<String> NODE_SECURITY = Set.of(
+            "authorizer.class.name",
+            "super.users",
+            "allow.everyone.if.no.acl.found",
+            "security.providers",
+            "create.topic.policy.class.name",
+            "alter.config.policy.class.name",
+            "client.quota.callback.class");
+
     static final String SECURITY = "is not supported, and ignoring it would weaken security: ";
     static final String DURABILITY = "is not supported with this value, and ignoring it would weaken durability: ";
     private static final String PLAINTEXT = "has no effect, and ignoring it would weaken security: "
@@ -45,12 +56,12 @@ final class KafkaServerKeys {
         if (value.isEmpty()) {
             return Optional.empty();
         }
+        ListenerKey.Name name = ListenerKey.Name.parse(key);
+        if (name.listener() != null && NODE_SECURITY.contains(name.key())) {
+            return Optional.of(
+                    SECURITY + "it cannot differ between listeners. Set the key without its listener prefix");
+        }
         return switch (key) {
-            case "principal.builder.class" ->
-                unless(
-                        value.endsWith(".DefaultKafkaPrincipalBuilder"),
-                        SECURITY
-                                + "Kagami runs no principal plug-ins. Use ssl.principal.mapping.rules or sasl.kerberos.principal.to.local.rules");
             case "create.topic.policy.class.name", "alter.config.policy.class.name", "client.quota.callback.class" ->
                 Optional.of(SECURITY + "Kagami runs no policy or quota plug-ins. Remove it to accept that");
             case "security.providers" ->
@@ -79,18 +90,42 @@ final class KafkaServerKeys {
         };
     }
 
-    /** For a TLS or SASL key that listeners do not read. Only plug-ins matter: the other keys tune a broker as the client of another. */
-    static Optional<String> pluginRefusal(String key, String value) {
-        boolean plugin = Set.of(
-                        "ssl.engine.factory.class",
-                        "sasl.server.callback.handler.class",
-                        "sasl.oauthbearer.jwt.validator.class")
-                .contains(key);
-        boolean builtIn = value.matches(
-                "org\\.apache\\.kafka\\..*\\.(DefaultSslEngineFactory|(OAuthBearerValidator|PlainServer)CallbackHandler|(Broker|Default)JwtValidator)");
-        return unless(
-                !plugin || builtIn || value.isEmpty(),
-                SECURITY + "Kagami's listeners run no plug-ins. Remove it to use the built-in implementation");
+    /** Whether a class is named, and is not one of Kafka's whose behavior is built in. */
+    static boolean isPlugin(String className) {
+        return !className.isEmpty()
+                && !className.matches("org\\.apache\\.kafka\\..*\\.(Default(SslEngineFactory|KafkaPrincipalBuilder)"
+                        + "|(OAuthBearerValidator|PlainServer)CallbackHandler|(Broker|Default)JwtValidator)");
+    }
+
+    /** Whether the key names a plug-in, with or without a prefix. */
+    static boolean namesPlugin(Map<String, String> file, String key) {
+        return file.entrySet().stream().anyMatch(entry -> entry.getKey().endsWith(key) && isPlugin(entry.getValue()));
+    }
+
+    /** Refuses the plug-ins that a listener would not run. The other unread TLS and SASL keys tune a broker as the client of another. */
+    static Optional<String> pluginRefusal(ListenerKey.Name name, String value) {
+        if (!isPlugin(value)) {
+            return Optional.empty();
+        }
+        return switch (name.key()) {
+            case "ssl.engine.factory.class" ->
+                Optional.of(SECURITY + "Kagami runs no TLS plug-ins. Remove it only if you can do without its checks");
+            case "sasl.oauthbearer.jwt.validator.class" ->
+                Optional.of(
+                        SECURITY + "Kagami runs no validator plug-ins. Make its checks in a " + LoginPlugins.HANDLER);
+            case LoginPlugins.HANDLER ->
+                unless(
+                                name.mechanism() != null,
+                                "has no effect without the prefix listener.name.LISTENER.MECHANISM, as in Kafka; add the prefix")
+                        .or(() -> unless(
+                                !name.mechanism().equals("gssapi"),
+                                SECURITY + "GSSAPI runs no callback handler. Make its checks in a "
+                                        + LoginPlugins.BUILDER))
+                        .or(() -> unless(
+                                !value.endsWith(".OAuthBearerUnsecuredValidatorCallbackHandler"),
+                                "would accept unsigned tokens; set sasl.oauthbearer.jwks.endpoint.url instead"));
+            default -> Optional.empty();
+        };
     }
 
     private static Optional<String> unless(boolean harmless, String refusal) {

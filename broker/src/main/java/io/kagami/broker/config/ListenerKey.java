@@ -1,6 +1,7 @@
 package io.kagami.broker.config;
 
 import io.kagami.broker.api.BrokerSetting;
+import io.kagami.protocol.security.LoginPlugins;
 import io.kagami.protocol.security.SecurityKeys;
 import java.util.List;
 import java.util.Locale;
@@ -13,11 +14,14 @@ import org.apache.kafka.common.config.ConfigDef;
 public record ListenerKey(String key, String defaultValue, ValueRule rule, String doc) {
     static final String INTER_BROKER_MECHANISM = "sasl.mechanism.inter.broker.protocol";
     static final String CONTROLLER_MECHANISM = "sasl.mechanism.controller.protocol";
+    static final String LOGIN_HANDLER = "sasl.login.callback.handler.class";
     static final String HOST_NAME_CHECK = "ssl.endpoint.identification.algorithm";
 
     private static final ValueRule TEXT = ValueRule.any(ConfigDef.Type.STRING);
     private static final ValueRule SECRET = ValueRule.any(ConfigDef.Type.PASSWORD);
     private static final ValueRule LIST = ValueRule.any(ConfigDef.Type.LIST);
+
+    private static final ValueRule CLASS = ValueRule.any(ConfigDef.Type.CLASS);
 
     static final List<ListenerKey> ALL = List.of(
             new ListenerKey(
@@ -105,6 +109,21 @@ public record ListenerKey(String key, String defaultValue, ValueRule rule, Strin
                     SECRET,
                     "The users for PLAIN, or the keytab and principal for GSSAPI. Also the credentials of this node towards its peers."),
             new ListenerKey(
+                    LoginPlugins.HANDLER,
+                    "",
+                    CLASS,
+                    "Plug-in that verifies PLAIN, SCRAM or OAUTHBEARER logins. It needs the prefix of a listener and a mechanism."),
+            new ListenerKey(
+                    LOGIN_HANDLER,
+                    "",
+                    CLASS,
+                    "Plug-in that gets this node's credentials for peers that verify them with a plug-in."),
+            new ListenerKey(
+                    LoginPlugins.BUILDER,
+                    "",
+                    CLASS,
+                    "Plug-in that determines the principal of a connection, instead of the mapping rules."),
+            new ListenerKey(
                     INTER_BROKER_MECHANISM,
                     "",
                     TEXT,
@@ -183,13 +202,17 @@ public record ListenerKey(String key, String defaultValue, ValueRule rule, Strin
         }
 
         public Optional<ListenerKey> definition() {
+            if (listener == null && key.startsWith(LoginPluginConfig.OWN_PREFIX)) {
+                return Optional.of(new ListenerKey(key, "", SECRET, "A config of a login plug-in."));
+            }
             return mechanism != null && !isPerMechanism()
                     ? Optional.empty()
                     : ALL.stream().filter(each -> each.key().equals(key)).findFirst();
         }
 
         private boolean isPerMechanism() {
-            return key.matches("sasl\\.(jaas|oauthbearer|kerberos)\\..*|connections\\.max\\.reauth\\.ms");
+            return key.matches(
+                    "sasl\\.(jaas|oauthbearer|kerberos|(server|login)\\.callback)\\..*|connections\\.max\\.reauth\\.ms");
         }
 
         boolean isTlsOrSasl() {

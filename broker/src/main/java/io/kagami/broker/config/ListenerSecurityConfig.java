@@ -1,7 +1,9 @@
 package io.kagami.broker.config;
 
 import io.kagami.protocol.security.ClientSecurity;
+import io.kagami.protocol.security.LoginPlugins;
 import io.kagami.protocol.security.SecurityKeys;
+import io.kagami.protocol.security.SecurityPolicy;
 import io.kagami.protocol.security.ServerTls;
 import java.util.HashMap;
 import java.util.List;
@@ -61,8 +63,17 @@ public final class ListenerSecurityConfig {
     ClientSecurity peerLogin(String mechanismKey, Function<String, Optional<ServerTls>> openListeners) {
         return isSecured()
                 ? ClientSecurity.ofListener(
-                        () -> clientConfigs(peerMechanism(mechanismKey)), () -> openListeners.apply(name))
+                        () -> clientConfigs(peerMechanism(mechanismKey)),
+                        peerPolicy(peerMechanism(mechanismKey)),
+                        () -> openListeners.apply(name))
                 : ClientSecurity.PLAINTEXT;
+    }
+
+    private SecurityPolicy peerPolicy(String mechanism) {
+        return handlerClass(mechanism).isPresent()
+                ? SecurityPolicy.ofListeners(
+                        LoginPluginConfig.path(Objects.requireNonNullElse(file.apply(LoginPlugins.PATH), "")))
+                : SecurityPolicy.local();
     }
 
     private Map<String, String> clientConfigs(String mechanism) {
@@ -74,6 +85,9 @@ public final class ListenerSecurityConfig {
         if (usesSasl()) {
             configs.putAll(sasl(mechanism));
             configs.put("sasl.mechanism", mechanism);
+            if (handlerClass(mechanism).isPresent()) {
+                configs.put(ListenerKey.LOGIN_HANDLER, value(mechanism, ListenerKey.LOGIN_HANDLER));
+            }
             // Verifying the token is the peer's job.
             configs.keySet().removeIf(key -> key.startsWith("sasl.oauthbearer.jwks."));
         }
@@ -99,6 +113,30 @@ public final class ListenerSecurityConfig {
 
     public boolean isSecured() {
         return protocol != SecurityProtocol.PLAINTEXT;
+    }
+
+    public SecurityProtocol protocol() {
+        return protocol;
+    }
+
+    /** As in Kafka, a principal builder also applies to a PLAINTEXT listener. */
+    public boolean hasLogin() {
+        return isSecured() || builderClass().isPresent();
+    }
+
+    /** The plug-in that verifies the logins of a mechanism. */
+    public Optional<String> handlerClass(String mechanism) {
+        return Optional.of(value(mechanism, LoginPlugins.HANDLER)).filter(KafkaServerKeys::isPlugin);
+    }
+
+    /** The plug-in that builds principals. */
+    public Optional<String> builderClass() {
+        return Optional.of(value(null, LoginPlugins.BUILDER)).filter(KafkaServerKeys::isPlugin);
+    }
+
+    /** All settings without their prefix. The mechanism is null for a principal builder. */
+    public Map<String, String> forPlugin(String mechanism) {
+        return values(mechanism, "");
     }
 
     /** Empty without SASL. */
@@ -136,7 +174,7 @@ public final class ListenerSecurityConfig {
         Map<String, String> values = new HashMap<>();
         ListenerKey.ALL.stream()
                 .map(ListenerKey::key)
-                .filter(key -> key.startsWith(prefix))
+                .filter(key -> key.startsWith(prefix) && !key.equals(ListenerKey.LOGIN_HANDLER))
                 .forEach(key -> values.put(key, value(mechanism, key)));
         values.values().removeIf(String::isEmpty);
         return values;

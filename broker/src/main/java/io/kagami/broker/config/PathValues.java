@@ -16,8 +16,12 @@ public final class PathValues {
     private static final Set<BrokerKey> DATA =
             Set.of(BrokerKey.LOG_DIRS, BrokerKey.LOG_DIR, BrokerKey.METADATA_LOG_DIR);
     private static final Set<BrokerKey> SINGLE = Set.of(BrokerKey.METADATA_LOG_DIR, BrokerKey.MIRROR_KEY_FILE);
-    private static final Set<BrokerKey> LISTS =
-            Set.of(BrokerKey.LOG_DIRS, BrokerKey.LOG_DIR, BrokerKey.MIRROR_PATHS, BrokerKey.MIRROR_PLUGINS);
+    private static final Set<BrokerKey> LISTS = Set.of(
+            BrokerKey.LOG_DIRS,
+            BrokerKey.LOG_DIR,
+            BrokerKey.MIRROR_PATHS,
+            BrokerKey.MIRROR_PLUGINS,
+            BrokerKey.LOGIN_PLUGINS);
     private static final Pattern REFERENCE = Pattern.compile("\\$\\{[^}]*:[^}]*}");
     private static final Pattern QUOTE = Pattern.compile("^[\"'\u201c\u2018]|[\"'\u201d\u2019]$");
     private static final Pattern COMMENT = Pattern.compile("(^|\\s)#");

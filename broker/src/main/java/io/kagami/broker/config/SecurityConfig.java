@@ -5,6 +5,7 @@ import io.kagami.broker.core.security.Authorizer;
 import io.kagami.protocol.config.ConfigText;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.security.ClientSecurity;
+import io.kagami.protocol.security.LoginPlugins;
 import io.kagami.protocol.security.SecurityKeys;
 import io.kagami.protocol.security.ServerTls;
 import java.nio.file.Path;
@@ -112,10 +113,12 @@ public record SecurityConfig(
                     "has no effect without an authorizer, and ignoring it would weaken security: set authorizer.class.name="
                             + STANDARD_AUTHORIZER);
         }
+        // Only a principal builder can produce another type.
+        String type = KafkaServerKeys.namesPlugin(file, LoginPlugins.BUILDER) ? "[^:]+" : "User";
         if (key == BrokerKey.SUPER_USERS
                 && authorizer
                 && superUsers(value).stream()
-                        .anyMatch(user -> !user.startsWith("User:") || user.matches(".*[, ]User:.*"))) {
+                        .anyMatch(user -> !user.matches(type + ":.*") || user.matches("([^:]+):.*[, ](User|\\1):.*"))) {
             return Optional.of("must list principals separated by semicolons, such as User:admin;User:ops");
         }
         return Optional.empty();
@@ -152,10 +155,12 @@ public record SecurityConfig(
             return Optional.empty();
         }
         return Stream.concat(listeners.stream(), controller.stream())
-                .filter(listener -> listener.isSecured()
+                .filter(listener -> (listener.isSecured()
+                                || (name.key().equals(LoginPlugins.BUILDER) && KafkaServerKeys.isPlugin(value)))
                         && name.isTlsOrSasl()
                         && (name.listener() == null || listener.name().equalsIgnoreCase(name.listener())))
                 .filter(listener -> name.definition().isEmpty()
+                        || name.key().startsWith(LoginPluginConfig.OWN_PREFIX)
                         || SecurityKeys.isSecret(name.key(), value)
                         || !listener.value(name.mechanism(), name.key()).equals(value))
                 .findFirst()

@@ -5,6 +5,7 @@ import io.kagami.protocol.config.ConfigText;
 import io.kagami.protocol.config.InvalidConfig;
 import io.kagami.protocol.config.PropertiesFile;
 import io.kagami.protocol.config.Spelling;
+import io.kagami.protocol.security.LoginPlugins;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -108,21 +109,39 @@ public final class ServerFile {
             accept(KNOWN.get(key), value);
         } else if (SYNONYMS.containsKey(key)) {
             acceptSynonym(key, value);
-        } else if (isListenerSecurity(key) && hasSecuredListener()) {
+        } else if (key.startsWith(LoginPluginConfig.OWN_PREFIX)) {
+            entries.put(key, new Entry(value, file.where(key)));
+            if (!namesLoginPlugin()) {
+                errors.add(subject(key) + "has no effect without a plug-in; set " + LoginPlugins.HANDLER + " or "
+                        + LoginPlugins.BUILDER);
+            }
+        } else if (isListenerSecurity(key) && (hasSecuredListener() || key.endsWith(LoginPlugins.BUILDER))) {
             reviewListenerKey(key, value);
         } else if (isSuperseded(key)) {
             ignored.add(key);
         } else if (VendorKeys.contains(key)) {
             VendorKeys.refusal(key, value)
                     .ifPresentOrElse(
-                            reason -> errors.add(subject(key) + reason), () -> ignored.add(ConfigText.key(key)));
+                            reason -> errors.add(subject(key) + reason + pluginAdvice()),
+                            () -> ignored.add(ConfigText.key(key)));
         } else if (KafkaServerKeys.contains(key)) {
             KafkaServerKeys.refusal(key, value)
                     .ifPresentOrElse(
                             reason -> errors.add(subject(key) + reason), () -> ignored.add(ConfigText.key(key)));
         } else {
-            errors.add(file.where(key) + ": unknown key " + ConfigText.key(key) + "; " + advice(key));
+            errors.add(file.where(key) + ": unknown key " + ConfigText.key(key) + "; " + advice(key) + pluginAdvice());
         }
+    }
+
+    private boolean namesLoginPlugin() {
+        return KafkaServerKeys.namesPlugin(file.values(), LoginPlugins.HANDLER)
+                || KafkaServerKeys.namesPlugin(file.values(), LoginPlugins.BUILDER);
+    }
+
+    private String pluginAdvice() {
+        return namesLoginPlugin()
+                ? " (if a login plug-in reads the key, write " + LoginPluginConfig.OWN_PREFIX + "KEY instead)"
+                : "";
     }
 
     /** Whether Kafka ignores the key in favor of the listeners. */
@@ -212,6 +231,24 @@ public final class ServerFile {
                 .anyMatch(protocol -> !protocol.equals(Optional.of(SecurityProtocol.PLAINTEXT)));
     }
 
+    /** The listeners that this node opens or connects to, and whose protocol is known. */
+    private List<ListenerSecurityConfig> listeners() {
+        Map<String, String> values = new HashMap<>();
+        file.values().forEach((key, value) -> values.put(key.toLowerCase(Locale.ROOT), value));
+        String protocolMap = values.getOrDefault(BrokerKey.SECURITY_MAP.key(), "");
+        return Stream.of(BrokerKey.LISTENERS, BrokerKey.CONTROLLER_LISTENERS)
+                .flatMap(key -> listenerNames(key.key()).stream())
+                .distinct()
+                .flatMap(name -> ListenerSecurityConfig.protocolOf(name, protocolMap)
+                        .map(protocol -> new ListenerSecurityConfig(name, protocol, values::get))
+                        .stream())
+                .toList();
+    }
+
+    private boolean isOnlyController() {
+        return "controller".equals(file.values().get(BrokerKey.PROCESS_ROLES.key()));
+    }
+
     /** A misspelled key or listener name is an error, because it could leave a listener open. */
     private void reviewListenerKey(String key, String value) {
         ListenerKey.Name name = ListenerKey.Name.parse(key);
@@ -223,17 +260,21 @@ public final class ServerFile {
             ValueRule rule = name.definition().get().rule();
             Optional.ofNullable(rule.violation(rule.normalize(value)))
                     .ifPresent(violation -> refuseValue(key, violation));
+            KafkaServerKeys.pluginRefusal(name, value)
+                    .or(() -> UnenforcedKeys.refusal(name, value, listeners(), isOnlyController()))
+                    .ifPresent(reason -> errors.add(subject(key) + reason));
             entries.put(name.toString(), new Entry(value, file.where(key)));
         } else if (ListenerKey.Name.parse(name.key()).definition().isPresent()) {
             errors.add(subject(key) + "applies to a whole listener; remove the mechanism from its prefix");
         } else if (KafkaServerKeys.contains(name.key())) {
-            Optional<String> refusal = name.key().equals("principal.builder.class")
-                    ? KafkaServerKeys.refusal(name.key(), value)
-                    : KafkaServerKeys.pluginRefusal(name.key(), value);
+            Optional<String> refusal = name.isTlsOrSasl()
+                    ? KafkaServerKeys.pluginRefusal(name, value)
+                    : KafkaServerKeys.refusal(key, value);
             refusal.ifPresentOrElse(
                     reason -> errors.add(subject(key) + reason), () -> ignored.add(ConfigText.key(key)));
         } else {
-            errors.add(file.where(key) + ": unknown key " + ConfigText.key(key) + "; " + advice(name.key()));
+            errors.add(file.where(key) + ": unknown key " + ConfigText.key(key) + "; " + advice(name.key())
+                    + pluginAdvice());
         }
     }
 

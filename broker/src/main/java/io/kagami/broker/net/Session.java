@@ -8,6 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /** What is known of one client connection. */
 public final class Session {
@@ -19,7 +20,7 @@ public final class Session {
     private final Executor executor;
     private volatile boolean closed;
     private Runnable onClose;
-    private volatile String user = ANONYMOUS;
+    private volatile KafkaPrincipal principal = KafkaPrincipal.ANONYMOUS;
     private volatile Supplier<Access> access = () -> Access.UNRESTRICTED;
     private volatile boolean loginPending;
     private volatile boolean broker;
@@ -77,16 +78,18 @@ public final class Session {
         }
     }
 
+    /** The principal's name without its type. As in Kafka, it selects the quotas. */
     public String user() {
-        return user;
+        return principal.getName();
     }
 
+    /** {@code TYPE:NAME}, which identifies the client. */
     public String principal() {
-        return "User:" + user;
+        return principal.toString();
     }
 
-    public void authenticate(String name) {
-        user = name;
+    public void authenticate(KafkaPrincipal authenticated) {
+        principal = authenticated;
         loginPending = false;
     }
 

@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -30,7 +31,7 @@ class PatternLoopTest {
 
     private CompletableFuture<Boolean> submit(String user, long waitMs, Supplier<Boolean> work) {
         Session session = new Session(new InetSocketAddress(InetAddress.getLoopbackAddress(), 1), "CLIENT");
-        session.authenticate(user);
+        session.authenticate(new KafkaPrincipal(KafkaPrincipal.USER_TYPE, user));
         return loop.submit(session, waitMs, budget -> work.get()).toCompletableFuture();
     }
 

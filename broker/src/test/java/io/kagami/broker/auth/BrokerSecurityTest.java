@@ -41,7 +41,17 @@ class BrokerSecurityTest {
     SSL | listener.name.oot.ssl.client.auth=required | names a listener that listeners does not define
     SSL | listener.name.out.ssl.client.auht=required | did you mean ssl.client.auth?
     SSL | listener.name.out.plain.ssl.client.auth=required | applies to a whole listener
-    SSL | listener.name.out.principal.builder.class=a.B | runs no principal plug-ins
+    PLAINTEXT | listener.name.out.principal.builder.class=a.DefaultKafkaPrincipalBuilder | add its jars to sasl.plugin.path
+    PLAINTEXT | principal.builder.class=java.lang.String | must name an implementation
+    PLAINTEXT | principal.builder.class=a.B & ldap.password=hunter2 | write sasl.plugin.config.KEY
+    PLAINTEXT | sasl.plugin.config.password=hunter2 | has no effect without a plug-in
+    PLAINTEXT | listener.name.out.authorizer.class.name=a.B | cannot differ between listeners
+    SSL | listener.name.out.authorizer.class.name=a.B | cannot differ between listeners
+    SSL | ssl.engine.factory.class=a.B | runs no TLS plug-ins
+    SSL | sasl.enabled.mechanisms=PLAIN | no listener with SASL
+    SSL | listener.name.out.plain.sasl.server.callback.handler.class=a.B | no listener with SASL
+    SASL_SSL | ssl.client.auth=required | SASL_SSL reads only
+    SASL_PLAINTEXT | listener.name.out.ssl.client.auth=required | no listener with TLS
     PLAINTEXT | ssl.client.auth=required | all listeners are PLAINTEXT
     PLAINTEXT | authorizer.class.name=a.B | runs no authorizer plug-ins
     PLAINTEXT | allow.everyone.if.no.acl.found=false | has no effect without an authorizer
@@ -52,7 +62,11 @@ class BrokerSecurityTest {
     SASL_PLAINTEXT | sasl.enabled.mechanisms=PLAIN | PLAIN has no users
     SASL_PLAINTEXT | sasl.enabled.mechanisms=PLAIN & sasl.jaas.config=a.B required hunter2; | is malformed
     SASL_PLAINTEXT | sasl.enabled.mechanisms=OAUTHBEARER | unsigned tokens are not supported
-    SASL_PLAINTEXT | listener.name.out.plain.sasl.server.callback.handler.class=a.B | run no plug-ins
+    SASL_PLAINTEXT | listener.name.out.plain.sasl.server.callback.handler.class=a.B & sasl.enabled.mechanisms=PLAIN | add its jars to sasl.plugin.path
+    SASL_PLAINTEXT | sasl.server.callback.handler.class=a.B | add the prefix
+    SASL_PLAINTEXT | listener.name.out.gssapi.sasl.server.callback.handler.class=a.B | GSSAPI runs no callback handler
+    SASL_PLAINTEXT | sasl.oauthbearer.jwt.validator.class=a.B | runs no validator plug-ins
+    SASL_PLAINTEXT | sasl.enabled.mechanisms=SCRAM-SHA-512 & sasl.jaas.config=a.B required; | does not enforce
     """)
     void theErrorNamesTheCause(String protocol, String lines, String error) {
         assertThatThrownBy(() -> new BrokerSecurity(
@@ -67,12 +81,29 @@ class BrokerSecurityTest {
                 .hasMessageNotContaining("hunter2");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "OAUTHBEARER, oauthbearer.OAuthBearer, oauth.custom.claim.check",
+        "OAUTHBEARER, oauthbearer.OAuthBearer, unsecuredValidatorRequiredScope",
+        "OAUTHBEARER, oauthbearer.OAuthBearer, ssl.cipher.suites",
+        "PLAIN, plain.Plain, oauth.valid.issuer.uri",
+        "SCRAM-SHA-256, scram.Scram, allowedGroups"
+    })
+    void aJaasOptionThatNothingReadsIsRefused(String mechanism, String module, String option) {
+        theErrorNamesTheCause(
+                "SASL_PLAINTEXT",
+                "sasl.enabled.mechanisms=%s & sasl.jaas.config=org.apache.kafka.common.security.%sLoginModule required %s=hunter2;"
+                        .formatted(mechanism, module, option),
+                option);
+    }
+
     @Test
     void aMoreSpecificKeyWinsAndNoSecretIsPrinted() {
         BrokerConfig config = config(
                 "SASL_SSL",
                 "connections.max.reauth.ms=1 & listener.name.out.connections.max.reauth.ms=2 & listener.name.out.plain.connections.max.reauth.ms=3"
-                        + " & ssl.client.auth=required & ssl.key.password=hunter2");
+                        + " & ssl.client.auth=required & ssl.key.password=hunter2"
+                        + " & listeners=OUT://127.0.0.1:0,SSL://127.0.0.1:0");
         ListenerSecurityConfig listener = config.security().listeners().get(0);
         assertThat(List.of(listener.reauthMs("PLAIN"), listener.reauthMs("GSSAPI")))
                 .containsExactly(3L, 2L);

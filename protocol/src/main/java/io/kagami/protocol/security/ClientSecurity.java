@@ -45,6 +45,9 @@ public final class ClientSecurity {
         }
         ClientSecurity security = deferred(() -> selected, policy);
         security.prepare();
+        if (policy.isRestricted()) {
+            security.load().settings().requireEnforced();
+        }
         return security;
     }
 
@@ -58,8 +61,8 @@ public final class ClientSecurity {
      * last accepted, and reads the files only if that listener is not open.
      */
     public static ClientSecurity ofListener(
-            Supplier<Map<String, String>> configs, Supplier<Optional<ServerTls>> listener) {
-        return new ClientSecurity(configs, SecurityPolicy.local(), listener);
+            Supplier<Map<String, String>> configs, SecurityPolicy policy, Supplier<Optional<ServerTls>> listener) {
+        return new ClientSecurity(configs, policy, listener);
     }
 
     /** @throws SecurityFault if {@code security.protocol} is not a protocol */

@@ -1,5 +1,6 @@
 package io.kagami.protocol.security;
 
+import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,20 @@ final class JaasEntry {
     private static final String KEY = SaslConfigs.SASL_JAAS_CONFIG;
     private static final Set<String> PUBLIC_OPTIONS =
             Set.of("username", "principal", "serviceName", "keyTab", "ticketCache", "clientId", "scope");
+
+    private static final String PASSWORD_OPTIONS = "username|password|user_.*|tokenauth|serviceName|debug";
+
+    /** By module, the options that are read without a plug-in or restrict nothing. Kafka's HTTP client applies no list of protocols or cipher suites. */
+    private static final Map<String, String> KNOWN_OPTIONS = Map.of(
+            PLAIN,
+            PASSWORD_OPTIONS,
+            SCRAM,
+            PASSWORD_OPTIONS,
+            OAUTH,
+            "clientId|clientSecret|scope|extension_.*|unsecuredLogin.*|serviceName|debug"
+                    + "|ssl\\.((key|keystore|truststore|keymanager|trustmanager|endpoint|engine|secure)\\..*|protocol|provider)",
+            KERBEROS,
+            "\\w+");
 
     private final JaasContext context;
 
@@ -68,6 +83,30 @@ final class JaasEntry {
                 .toList();
     }
 
+    boolean isBuiltIn() {
+        return KNOWN_OPTIONS.containsKey(module());
+    }
+
+    /**
+     * For an entry that no plug-in receives. An unknown module or option may be a restriction, so it is refused.
+     *
+     * @param handlerKey the key that would name a plug-in
+     */
+    void requireRead(String handlerKey) {
+        List<String> unread = isBuiltIn()
+                ? options().keySet().stream()
+                        .filter(name -> !name.matches(KNOWN_OPTIONS.get(module())))
+                        .sorted()
+                        .toList()
+                : List.of(module());
+        if (!unread.isEmpty()) {
+            throw new SecurityFault(
+                    KEY + " has " + Printable.list(unread, name -> Printable.of(Printable.shorten(name)), 20)
+                            + ", which Kagami itself does not enforce; name the plug-in that does in " + handlerKey
+                            + ", or remove what you can do without");
+        }
+    }
+
     void checkModule(SecurityPolicy policy) {
         if (!LoginModule.class.isAssignableFrom(policy.load(KEY, module()))) {
             throw new SecurityFault(KEY + " names " + module() + ", which is not a JAAS login module");
@@ -80,7 +119,7 @@ final class JaasEntry {
      * @param readByPlugin whether a plug-in callback handler also receives the options
      */
     void checkOptions(SecurityPolicy policy, boolean readByPlugin) {
-        boolean plugin = readByPlugin || !Set.of(PLAIN, SCRAM, OAUTH, KERBEROS).contains(module());
+        boolean plugin = readByPlugin || !isBuiltIn();
         List<String> problems = new ArrayList<>();
         options().keySet().forEach(name -> SecurityFault.collect(problems, () -> checkOption(policy, name, plugin)));
         if (module().equals(KERBEROS) && policy.isRestricted()) {

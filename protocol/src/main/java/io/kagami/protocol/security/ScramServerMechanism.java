@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.math.BigInteger;
 import java.security.NoSuchAlgorithmException;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -14,6 +15,7 @@ import javax.security.auth.callback.NameCallback;
 import javax.security.auth.callback.UnsupportedCallbackException;
 import javax.security.sasl.SaslException;
 import javax.security.sasl.SaslServer;
+import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
 import org.apache.kafka.common.security.scram.ScramCredential;
 import org.apache.kafka.common.security.scram.ScramCredentialCallback;
 import org.apache.kafka.common.security.scram.internals.ScramCredentialUtils;
@@ -26,16 +28,31 @@ final class ScramServerMechanism implements ServerMechanism {
 
     private final String name;
     private final ScramCredentials.Store store;
+    /** Supplies the credentials instead of the store; null without one. */
+    private final AuthenticateCallbackHandler plugin;
     /** Keys that no password is known to match. */
     private final ScramCredential unmatchable;
 
     private Map<String, Map<String, String>> counted;
     private int usualIterations;
 
-    ScramServerMechanism(String name, ScramCredentials.Store store) {
+    ScramServerMechanism(String name, ScramCredentials.Store store, AuthenticateCallbackHandler plugin) {
+        this.plugin = plugin;
         this.name = name;
         this.store = store;
         this.unmatchable = ScramCredentials.formatter(name).generateCredential(ScramCredentials.randomSeed(), 1);
+    }
+
+    @Override
+    public boolean blocks() {
+        return plugin != null;
+    }
+
+    @Override
+    public void close() {
+        if (plugin != null) {
+            plugin.close();
+        }
     }
 
     @Override
@@ -47,8 +64,14 @@ final class ScramServerMechanism implements ServerMechanism {
             if (callbacks[1] instanceof DelegationTokenCredentialCallback) {
                 throw new UnsupportedCallbackException(callbacks[1], "delegation tokens are not supported");
             }
-            supplied.set(credential(user));
-            ((ScramCredentialCallback) callbacks[1]).scramCredential(supplied.get());
+            ScramCredentialCallback lookup = (ScramCredentialCallback) callbacks[1];
+            if (plugin == null) {
+                supplied.set(credential(user, store.users()));
+            } else {
+                plugin.handle(callbacks);
+                supplied.set(Objects.requireNonNullElse(lookup.scramCredential(), credential(user, Map.of())));
+            }
+            lookup.scramCredential(supplied.get());
         };
         try {
             return new ScramServer(name, handler, supplied::get);
@@ -58,7 +81,7 @@ final class ScramServerMechanism implements ServerMechanism {
     }
 
     /** Does the same work for known and unknown users. */
-    private ScramCredential credential(String user) {
+    private ScramCredential credential(String user, Map<String, Map<String, String>> users) {
         byte[] hash = ScramCredentials.formatter(name).hash((store.decoySeed() + ":" + user).getBytes(UTF_8));
         String salt = new BigInteger(1, hash)
                 .shiftRight(hash.length * Byte.SIZE - SALT_BITS)
@@ -66,7 +89,7 @@ final class ScramServerMechanism implements ServerMechanism {
         String decoy = ScramCredentialUtils.credentialToString(new ScramCredential(
                 salt.getBytes(UTF_8), unmatchable.storedKey(), unmatchable.serverKey(), usualIterations()));
         return ScramCredentialUtils.credentialFromString(
-                store.users().getOrDefault(user, Map.of()).getOrDefault(name, decoy));
+                users.getOrDefault(user, Map.of()).getOrDefault(name, decoy));
     }
 
     @SuppressWarnings("ReferenceEquality") // an unchanged map is the same instance

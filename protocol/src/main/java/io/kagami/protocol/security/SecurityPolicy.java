@@ -55,10 +55,12 @@ public final class SecurityPolicy {
     private final AllowList allowed;
 
     private final List<Path> pluginPath;
+    private final String pluginSetting;
     private final Map<String, Set<String>> required = new ConcurrentHashMap<>();
     private ClassLoader plugins;
 
-    private SecurityPolicy(AllowList allowed, List<Path> pluginPath) {
+    private SecurityPolicy(AllowList allowed, List<Path> pluginPath, String pluginSetting) {
+        this.pluginSetting = pluginSetting;
         this.allowed = allowed;
         this.pluginPath = List.copyOf(pluginPath);
     }
@@ -71,12 +73,19 @@ public final class SecurityPolicy {
                 Stream.of(path.split(File.pathSeparator))
                         .filter(entry -> !entry.isEmpty())
                         .map(Path::of)
-                        .toList());
+                        .toList(),
+                "KAGAMI_PLUGIN_PATH");
+    }
+
+    /** For the server file, which is not restricted either. */
+    public static SecurityPolicy ofListeners(List<Path> pluginPath) {
+        return new SecurityPolicy(null, pluginPath, LoginPlugins.PATH);
     }
 
     /** @param pluginPath jars, and directories of jars */
     public static SecurityPolicy restricted(AllowList allowed, List<Path> pluginPath) {
-        return new SecurityPolicy(Objects.requireNonNull(allowed), pluginPath);
+        return new SecurityPolicy(
+                Objects.requireNonNull(allowed), pluginPath, "the broker setting mirror.sasl.plugin.path");
     }
 
     /** For a {@link #local()} policy: the entries, by broker setting, with which a broker would accept every configuration validated so far. */
@@ -181,12 +190,8 @@ public final class SecurityPolicy {
                     name, false, BUILT_IN.contains(name) ? SecurityPolicy.class.getClassLoader() : plugins());
         } catch (ClassNotFoundException | LinkageError e) {
             throw new SecurityFault(key + " names the class " + name + ", which cannot be loaded (" + e
-                    + "); add its jars to " + pluginSetting());
+                    + "); add its jars to " + pluginSetting);
         }
-    }
-
-    private String pluginSetting() {
-        return isRestricted() ? "the broker setting mirror.sasl.plugin.path" : "KAGAMI_PLUGIN_PATH";
     }
 
     /** One class loader for all plug-ins. It shares Kagami's Kafka classes. */
@@ -202,7 +207,7 @@ public final class SecurityPolicy {
                     }
                 } catch (IOException e) {
                     throw new SecurityFault(
-                            "cannot list the plug-ins in " + entry + " (" + e + "); check " + pluginSetting());
+                            "cannot list the plug-ins in " + entry + " (" + e + "); check " + pluginSetting);
                 }
             }
             plugins =

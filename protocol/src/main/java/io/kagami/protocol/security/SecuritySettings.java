@@ -6,6 +6,7 @@ import java.net.URISyntaxException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -142,10 +143,29 @@ final class SecuritySettings {
             }
         });
         if (jaas != null) {
-            boolean plugin = classes.values().stream().anyMatch(name -> !name.startsWith("org.apache.kafka."));
-            SecurityFault.collect(problems, () -> jaas.checkOptions(policy, plugin));
+            SecurityFault.collect(problems, () -> jaas.checkOptions(policy, namesPlugin()));
         }
         SecurityFault.throwIfAny(problems);
+    }
+
+    private boolean namesPlugin() {
+        return classes.values().stream().anyMatch(name -> !name.startsWith("org.apache.kafka."));
+    }
+
+    /** Refuses settings that appear to protect a connection, but would not. */
+    void requireEnforced() {
+        List<String> unapplied = unused().stream()
+                .filter(key ->
+                        key.matches("ssl\\.(keystore|truststore)\\.(location|key|certificates)|sasl\\.jaas\\.config"))
+                .toList();
+        if (!has(SecurityKeys.PROTOCOL) && !unapplied.isEmpty()) {
+            throw new SecurityFault(
+                    String.join(", ", unapplied)
+                            + " would have no effect, because security.protocol is PLAINTEXT by default; set it to the protocol of the source");
+        }
+        if (sasl() && jaas != null && jaas.isBuiltIn() && !namesPlugin()) {
+            jaas.requireRead(SaslConfigs.SASL_LOGIN_CALLBACK_HANDLER_CLASS);
+        }
     }
 
     private static boolean isFile(String key) {
@@ -249,7 +269,12 @@ final class SecuritySettings {
 
     /** Removes this client's secrets, and anything shaped like a token, from a message of a library or a peer. */
     String redact(String message) {
+        return redact(message, List.of());
+    }
+
+    String redact(String message, Collection<String> otherSecrets) {
         List<String> secrets = new ArrayList<>(jaas == null ? List.of() : jaas.secrets());
+        secrets.addAll(otherSecrets);
         given.forEach((key, value) -> {
             if (SecurityKeys.isSecret(key, value)) {
                 secrets.add(value);

@@ -2,27 +2,36 @@ package io.kagami.protocol.security;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import javax.security.sasl.SaslServer;
+import org.apache.kafka.common.config.SaslConfigs;
+import org.apache.kafka.common.config.types.Password;
 
 /** The server side of a SASL mechanism on one listener. */
 public interface ServerMechanism extends AutoCloseable {
     List<String> NAMES = List.of("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", "GSSAPI");
 
     /**
-     * Loads what the mechanism needs, which can block.
+     * Loads what a built-in mechanism needs, which can block.
      *
      * @param configs the sasl.* keys for this listener and mechanism, without their prefix
      * @throws SecurityFault if the settings are unusable
      */
     static ServerMechanism open(String name, Map<String, String> configs, ScramCredentials.Store credentials) {
+        String jaas = configs.get(SaslConfigs.SASL_JAAS_CONFIG);
+        if (jaas != null) {
+            new JaasEntry(new Password(jaas))
+                    .requireRead(
+                            "listener.name.LISTENER." + name.toLowerCase(Locale.ROOT) + "." + LoginPlugins.HANDLER);
+        }
         return switch (name) {
             case "PLAIN" -> new PlainMechanism(new SecuritySettings(configs, SecurityPolicy.local()));
             case "OAUTHBEARER" -> new OAuthMechanism(configs);
             case "GSSAPI" -> new KerberosMechanism(configs);
-            default -> new ScramServerMechanism(name, credentials);
+            default -> new ScramServerMechanism(name, credentials, null);
         };
     }
 

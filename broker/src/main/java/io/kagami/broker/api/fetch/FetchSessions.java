@@ -264,7 +264,7 @@ final class FetchSessions {
     private FetchSession find(int id, Session connection) {
         FetchSession session = sessions.get(id);
         return session != null
-                        && session.connection.user().equals(connection.user())
+                        && session.connection.principal().equals(connection.principal())
                         && (session.active == null || connection.isBroker())
                 ? session
                 : null;
