@@ -194,10 +194,15 @@ final class MigrationHistory {
                 "%s: verified %d records; the slowest took %d ms".formatted(topic, waits.getCount(), waits.getMax()));
     }
 
-    /** After a kill, a group may read again what it could not commit. */
+    /** A group may read again what it could not commit: after a kill, or in a rebalance on Kafka before it has read from Kagami. */
     private void assertReadOnce(String group) {
         Set<String> read = new HashSet<>();
         List<Op.Poll> repeated = new ArrayList<>();
+        long moved = polls(group)
+                .filter(poll -> poll.reader().contains(Side.KAGAMI.name()))
+                .mapToLong(Op.Poll::from)
+                .min()
+                .orElseThrow();
         for (Op.Poll poll :
                 polls(group).sorted(Comparator.comparingLong(Op.Poll::from)).toList()) {
             if (!read.add(poll.records().get(0).value())) {
@@ -210,7 +215,7 @@ final class MigrationHistory {
                 .as("records that %s missed", group)
                 .isEmpty();
         assertThat(repeated.stream()
-                        .filter(poll -> !kills || wasCommitted(poll))
+                        .filter(poll -> (!kills && poll.from() >= moved) || wasCommitted(poll))
                         .limit(10))
                 .as("records that %s read again", group)
                 .isEmpty();
