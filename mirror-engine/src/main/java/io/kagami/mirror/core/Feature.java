@@ -28,6 +28,8 @@ public enum Feature {
     FORMAT_8(6),
     /** The holds, ledger kinds and peer requests that protect records which the source has lost. */
     LAST_COPY(7),
+    /** SCRAM users can be imported, and the metadata stores their sources. */
+    USER_IMPORT(7),
     /** A stored cut says which topics are behind it, outside it or new. */
     CUT_STANDINGS(7),
     /** A stored cut has positions in the source's internal topics. */

@@ -35,6 +35,7 @@ import io.kagami.broker.core.cluster.ReplicationChange.TruncationsApplied;
 import io.kagami.broker.core.cluster.SecurityChange.AclsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.CredentialsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.QuotasChanged;
+import io.kagami.broker.core.cluster.SecurityChange.UsersImported;
 import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochsRaised;
 import io.kagami.broker.core.cluster.TopicRecord.TopicCreated;
@@ -70,6 +71,7 @@ enum RecordType {
     SUBSCRIPTION_CHANGED(21, SubscriptionChanged::read),
     ACLS_CHANGED(22, AclsChanged::read),
     CREDENTIALS_CHANGED(23, CredentialsChanged::read),
+    USERS_IMPORTED(72, UsersImported::read),
     QUOTAS_CHANGED(24, QuotasChanged::read),
     TOPIC_CREATED_WITH_REPLICAS(25, in -> TopicCreated.read(in, true)),
     TOPIC_GROWN_WITH_REPLICAS(26, TopicGrown::readWithReplicas),

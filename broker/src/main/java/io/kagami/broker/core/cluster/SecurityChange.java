@@ -87,7 +87,9 @@ public sealed interface SecurityChange extends ClusterRecord {
 
         @Override
         public SecurityState applyTo(SecurityState security) {
-            return security.withCredentials(user, changes).withDecoySeed(decoySeed);
+            return security.withCredentials(user, changes)
+                    .with(security.imports().withLocalChange(user))
+                    .withDecoySeed(decoySeed);
         }
 
         @Override
@@ -97,6 +99,74 @@ public sealed interface SecurityChange extends ClusterRecord {
 
         static CredentialsChanged read(ByteReader in) {
             return new CredentialsChanged(in.string(), in.strings(), in.string());
+        }
+    }
+
+    /**
+     * A part of an import. It is rejected if the source or one of its users has changed since the import was planned.
+     *
+     * @param retired the fingerprints of the credentials that it replaces or deletes
+     */
+    record UsersImported(UserSource source, List<User> users, List<Long> retired, String decoySeed)
+            implements SecurityChange {
+        /**
+         * @param expected the fingerprint of the stored credentials
+         * @param changes as in {@link CredentialsChanged}
+         */
+        public record User(String name, long expected, UserImports.Standing standing, Map<String, String> changes) {
+            @Override
+            public String toString() {
+                return name + " " + standing + " " + changes.keySet();
+            }
+        }
+
+        @Override
+        public RecordType type() {
+            return RecordType.USERS_IMPORTED;
+        }
+
+        @Override
+        public Refusal check(ClusterState state) {
+            SecurityState security = state.security();
+            boolean asPlanned = security.imports().source(source.name()).revision() + 1 == source.revision()
+                    && users.stream().allMatch(user -> user.expected() == security.fingerprint(user.name()));
+            return asPlanned
+                    ? null
+                    : Refusal.of(
+                            Errors.INVALID_UPDATE_VERSION, "Another command has changed the users during the import.");
+        }
+
+        @Override
+        public SecurityState applyTo(SecurityState security) {
+            SecurityState next = security.withDecoySeed(decoySeed);
+            UserImports imports = security.imports().with(source, retired);
+            for (User user : users) {
+                next = user.changes().isEmpty() ? next : next.withCredentials(user.name(), user.changes());
+                imports = imports.with(user.name(), new UserImports.Origin(source.name(), user.standing()));
+            }
+            return next.with(imports);
+        }
+
+        @Override
+        public void write(ByteWriter out) {
+            out.string(source.name())
+                    .int64(source.asOfMs())
+                    .int64(source.position())
+                    .int64(source.revision());
+            out.list(users, user -> out.string(user.name())
+                    .int64(user.expected())
+                    .string(user.standing().name())
+                    .strings(user.changes()));
+            out.list(retired, out::int64).string(decoySeed);
+        }
+
+        static UsersImported read(ByteReader in) {
+            return new UsersImported(
+                    new UserSource(in.string(), in.int64(), in.int64(), in.int64()),
+                    in.list(() ->
+                            new User(in.string(), in.int64(), UserImports.Standing.valueOf(in.string()), in.strings())),
+                    in.list(in::int64),
+                    in.string());
         }
     }
 

@@ -24,6 +24,7 @@ final class SecurityCodec {
         byOwner.forEach((owner, acls) -> records.add(new AclsChanged(owner, acls, List.of())));
         new TreeMap<>(state.credentials())
                 .forEach((user, values) -> records.add(new CredentialsChanged(user, values, "")));
+        records.addAll(state.imports().records());
         new TreeMap<>(state.quotas()).forEach((entity, values) -> records.add(new QuotasChanged(entity, values)));
         out.string(state.decoySeed())
                 .list(records, record -> record.write(out.int16(record.type().id())));

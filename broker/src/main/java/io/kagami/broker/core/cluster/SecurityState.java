@@ -3,23 +3,27 @@ package io.kagami.broker.core.cluster;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 
 /** The ACLs, SCRAM credentials and client quotas in the metadata log. Immutable. */
 public final class SecurityState {
     public static final SecurityState EMPTY =
-            new SecurityState(AclTable.EMPTY, ChunkedMap.empty(), "", ChunkedMap.empty());
+            new SecurityState(AclTable.EMPTY, UserImports.EMPTY, ChunkedMap.empty(), "", ChunkedMap.empty());
 
     private final AclTable acls;
+    private final UserImports imports;
     private final ChunkedMap<String, Map<String, String>> credentials;
     private final String decoySeed;
     private final ChunkedMap<QuotaEntity, Map<String, String>> quotas;
 
     private SecurityState(
             AclTable acls,
+            UserImports imports,
             ChunkedMap<String, Map<String, String>> credentials,
             String decoySeed,
             ChunkedMap<QuotaEntity, Map<String, String>> quotas) {
         this.acls = acls;
+        this.imports = imports;
         this.credentials = credentials;
         this.decoySeed = decoySeed;
         this.quotas = quotas;
@@ -34,6 +38,28 @@ public final class SecurityState {
         return credentials;
     }
 
+    public UserImports imports() {
+        return imports;
+    }
+
+    /** The source whose last import had the user's stored credentials. Empty for a local or left-over user. */
+    public Optional<UserSource> origin(String user) {
+        return Optional.ofNullable(imports.origins().get(user))
+                .filter(origin -> origin.standing() == UserImports.Standing.CURRENT)
+                .map(origin -> imports.source(origin.source()));
+    }
+
+    /** Whether the user has imported credentials that its source's last import lacked. */
+    public boolean isLeftOver(String user) {
+        UserImports.Origin origin = imports.origins().get(user);
+        return origin != null && origin.standing() == UserImports.Standing.LEFT_OVER;
+    }
+
+    public long fingerprint(String user) {
+        return UserImports.fingerprint(
+                user, credentials.getOrDefault(user, Map.of()).values());
+    }
+
     /** The secret that the salts of unknown users derive from. The first credential sets it, so that those salts survive a restart like real ones. */
     public String decoySeed() {
         return decoySeed;
@@ -45,23 +71,30 @@ public final class SecurityState {
     }
 
     long heapBytes() {
-        return acls.heapBytes() + credentials.weight(SettingsSize::of) + quotas.weight(SettingsSize::ofQuotas);
+        return acls.heapBytes()
+                + imports.heapBytes()
+                + credentials.weight(SettingsSize::of)
+                + quotas.weight(SettingsSize::ofQuotas);
     }
 
     SecurityState with(AclTable table) {
-        return new SecurityState(table, credentials, decoySeed, quotas);
+        return new SecurityState(table, imports, credentials, decoySeed, quotas);
+    }
+
+    SecurityState with(UserImports next) {
+        return new SecurityState(acls, next, credentials, decoySeed, quotas);
     }
 
     SecurityState withDecoySeed(String seed) {
-        return decoySeed.isEmpty() ? new SecurityState(acls, credentials, seed, quotas) : this;
+        return decoySeed.isEmpty() ? new SecurityState(acls, imports, credentials, seed, quotas) : this;
     }
 
     SecurityState withCredentials(String user, Map<String, String> changes) {
-        return new SecurityState(acls, changed(credentials, user, changes), decoySeed, quotas);
+        return new SecurityState(acls, imports, changed(credentials, user, changes), decoySeed, quotas);
     }
 
     SecurityState withQuotas(QuotaEntity entity, Map<String, String> changes) {
-        return new SecurityState(acls, credentials, decoySeed, changed(quotas, entity, changes));
+        return new SecurityState(acls, imports, credentials, decoySeed, changed(quotas, entity, changes));
     }
 
     private static <K> ChunkedMap<K, Map<String, String>> changed(

@@ -10,6 +10,7 @@ import io.kagami.broker.core.cluster.MirrorRecord.MirrorsApplied;
 import io.kagami.broker.core.cluster.SecurityChange.AclsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.CredentialsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.QuotasChanged;
+import io.kagami.broker.core.cluster.SecurityChange.UsersImported;
 import io.kagami.broker.core.cluster.TopicRecord.TopicCreated;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.protocol.acl.Acl;
@@ -47,6 +48,8 @@ public final class SettingsSize {
                     : aclGrowth(state.security().acls(), acls);
         } else if (record instanceof CredentialsChanged user) {
             return growth(user.user(), state.security().credentials().get(user.user()), user.changes());
+        } else if (record instanceof UsersImported imported) {
+            return importGrowth(state.security(), imported);
         } else if (record instanceof QuotasChanged quotas) {
             return growth(nameOf(quotas.entity()), state.security().quotas().get(quotas.entity()), quotas.changes());
         } else if (record instanceof BrokerConfigChanged broker) {
@@ -96,6 +99,17 @@ public final class SettingsSize {
                 .mapToLong(SettingsSize::ofAcl)
                 .sum();
         return added - removed;
+    }
+
+    private static long importGrowth(SecurityState security, UsersImported imported) {
+        long bytes = imported.source().revision() == 1
+                ? UserImports.entryBytes(imported.source().name())
+                : 0;
+        for (UsersImported.User user : imported.users()) {
+            bytes += growth(user.name(), security.credentials().get(user.name()), user.changes());
+            bytes += security.imports().origins().containsKey(user.name()) ? 0 : UserImports.entryBytes(user.name());
+        }
+        return bytes;
     }
 
     private static long topicGrowth(String mirror, Map<String, String> stored, Map<String, String> changes) {

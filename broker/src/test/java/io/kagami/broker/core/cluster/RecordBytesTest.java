@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.kagami.broker.core.cluster.PartitionImage.EpochStart;
 import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
+import io.kagami.broker.core.cluster.SecurityChange.UsersImported;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.OperationRequest;
@@ -189,6 +190,11 @@ class RecordBytesTest {
         add(new ConfigRecord.SubscriptionChanged("s", CONFIGS));
         add(new SecurityChange.AclsChanged("m", List.of(acl("t")), List.of(acl("u"))));
         add(new SecurityChange.CredentialsChanged("u", CONFIGS, "seed"));
+        add(new UsersImported(
+                new UserSource("s", 1, 2, 3),
+                List.of(new UsersImported.User("u", 4, UserImports.Standing.CURRENT, CONFIGS)),
+                List.of(5L),
+                "seed"));
         add(".user", new SecurityChange.QuotasChanged(new QuotaEntity("u", null), CONFIGS));
         add(".client", new SecurityChange.QuotasChanged(new QuotaEntity(null, "c"), REMOVAL));
     }
