@@ -38,6 +38,8 @@ public enum Feature {
     RECEIPT_CODES(7),
     /** A stored sync round has the source's partitions that the mirror has yet to create. */
     ABSENT_PARTITIONS(7),
+    /** Mirrors sync client quotas, which are stored with their source. */
+    QUOTA_SYNC(7),
     /** A mirror's configs store its failover, and requests can override them. */
     STORED_FAILOVER(7),
     /** A check requests the listeners of each broker and the users of the source, and a mirror config excludes principals. */

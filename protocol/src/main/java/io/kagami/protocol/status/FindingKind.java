@@ -62,6 +62,8 @@ public enum FindingKind {
     PUSH,
     /** The voters of the metadata quorum. */
     QUORUM,
+    /** Client quotas that differ from the source's. */
+    QUOTAS,
     /** Records that differ, or could not be compared. */
     RECORDS,
     /** A start that would be refused. */

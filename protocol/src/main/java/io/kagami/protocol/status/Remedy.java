@@ -114,6 +114,9 @@ public enum Remedy {
             "If it has groups, allow the mirror's principal DESCRIBE on them, or their offsets are not synced"),
     ALLOW_GROUP_CONFIGS(
             "Allow the mirror's principal DESCRIBE_CONFIGS on these groups, or set their configs on the destination"),
+    ALLOW_QUOTAS("Allow the mirror's principal DESCRIBE_CONFIGS on the source's cluster"),
+    SYNC_QUOTAS("Set them on the destination, or set the mirror config quotas.sync=true"),
+    SET_QUOTAS("Set the intended quotas on the destination with kafka-configs.sh"),
     SET_CONFIGS("Set the intended values with `kagami configs alter ...`"),
     SET_AUTHORIZER("Set authorizer.class.name"),
     INCLUDE_ACLS("Select them with acls.include and acls.exclude"),
