@@ -7,7 +7,7 @@ public interface QuotaAccount {
     /** The fetch quota of a client that has none. */
     IntPredicate UNLIMITED = bytes -> true;
 
-    /** The quota of the Fetch request that is being started. It is given the bytes of records found, and decides whether they are sent. */
+    /** The quota of the Fetch or ShareFetch request that is being started. It is given the bytes of records found, and decides whether they are sent. */
     IntPredicate fetchQuota();
 
     /** Called when the connection has ended, possibly more than once. */

@@ -71,11 +71,7 @@ final class ConnectionQuotas implements QuotaAccount {
         int requestWaitMs = limits.request() == null || limits.request().equals(admittedRequest)
                 ? 0
                 : buckets.charge(limits.request(), 0).beforeMs();
-        // Locked records cannot be withheld, so a share fetch waits for the debt instead.
-        int fetchWaitMs = limits.fetch() != null && request.body() instanceof ShareFetchRequestData
-                ? Math.min(buckets.charge(limits.fetch(), 0).beforeMs(), REPEATED_WAIT_MS_MAX)
-                : 0;
-        int waitMs = Math.max(fetchWaitMs, Math.max(produceWaitMs, requestWaitMs));
+        int waitMs = Math.max(produceWaitMs, requestWaitMs);
         if (waitMs == 0) {
             return start(request, limits, produced.afterMs());
         }
@@ -84,7 +80,6 @@ final class ConnectionQuotas implements QuotaAccount {
         }
         throttled.accept(QuotaType.PRODUCE, produceWaitMs);
         throttled.accept(QuotaType.REQUEST, requestWaitMs);
-        throttled.accept(QuotaType.FETCH, fetchWaitMs);
         CompletableFuture<Void> turn = new CompletableFuture<>();
         CompletionStage<ApiMessage> response = turn.thenCompose(due -> session.closed()
                 ? afterDisconnect(request, limits, waitMs)
@@ -184,7 +179,7 @@ final class ConnectionQuotas implements QuotaAccount {
                 return false;
             }
             decision = reservation.decide(limit, foundBytes);
-            sentBytes = decision.send() ? foundBytes : 0;
+            sentBytes += decision.send() ? foundBytes : 0;
             return decision.send();
         }
 

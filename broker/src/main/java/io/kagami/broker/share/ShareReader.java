@@ -1,5 +1,6 @@
 package io.kagami.broker.share;
 
+import java.util.function.IntPredicate;
 import io.kagami.broker.api.fetch.FetchReader;
 import io.kagami.broker.api.fetch.TimeLookup;
 import io.kagami.broker.core.group.OffsetReset;
@@ -109,9 +110,10 @@ public final class ShareReader {
 
     /**
      * @param atLeastOne whether a first batch may exceed {@code bytesMax}
+     * @param quota decides from the bytes found whether they may be locked
      * @return null if nothing was locked
      */
-    public SliceRecords acquire(Acquisition into, int bytesMax, boolean atLeastOne) throws IOException {
+    public SliceRecords acquire(Acquisition into, int bytesMax, boolean atLeastOne, IntPredicate quota) throws IOException {
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
             long previous = offset;
             offset = nextOffset();
@@ -128,6 +130,9 @@ public final class ShareReader {
                 return null;
             }
             try (LogSlice slice = found.get()) {
+if (!quota.test(slice.sizeInBytes())) {
+return null;
+}
                 List<Batch> batches = SliceBatches.read(
                         slice, rules.readCommitted() ? FetchReader.aborted(view, slice) : null, BATCHES_MAX);
                 List<Batch> used = group.with(shared, () -> shared.acquire(offset, batches, view, into, rules));

@@ -1,5 +1,6 @@
 package io.kagami.broker.api.share;
 
+import java.util.function.IntPredicate;
 import io.kagami.broker.api.fetch.FetchReader;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.share.Acquisition;
@@ -47,19 +48,23 @@ final class WaitingShareFetch {
     private final ShareFetchRequestData request;
     private final ShareSession session;
     private final Session connection;
-    private final int bytesMax;
+    private final IntPredicate quota;
+private final int bytesMax;
     private final long deadlineMs;
     private final Map<PartitionId, PartitionData> found = new LinkedHashMap<>();
     private final CompletableFuture<Map<PartitionId, PartitionData>> result = new CompletableFuture<>();
     private int bytes;
     private int records;
     private boolean waited;
+private boolean admitted;
+private boolean withheld;
 
     WaitingShareFetch(Context context, ShareFetchRequestData request, ShareSession session, Session connection) {
         this.context = context;
         this.request = request;
         this.session = session;
         this.connection = connection;
+this.quota = connection.fetchQuota();
         this.bytesMax = Math.max(0, Math.min(request.maxBytes(), context.bytesMax()));
         this.deadlineMs = context.leader().nowMs() + Math.max(0, request.maxWaitMs());
     }
@@ -90,7 +95,8 @@ final class WaitingShareFetch {
             result.complete(found);
             return;
         }
-        Map<PartitionId, ShareReader> readers = readers();
+        admitted = false;
+Map<PartitionId, ShareReader> readers = readers();
         long leftMs = deadlineMs - context.leader().nowMs();
         if (leftMs <= 0 || !found.isEmpty() || hasMinBytes(readers)) {
             readers.forEach((key, reader) -> read(key, reader, () -> acquire(key, reader)));
@@ -99,7 +105,7 @@ final class WaitingShareFetch {
         if (leftMs <= 0 || !found.isEmpty() || waited) {
             readers.forEach(this::failIfStalled);
         }
-        if (leftMs <= 0 || !found.isEmpty() || readers.isEmpty() || request.maxRecords() <= 0) {
+        if (leftMs <= 0 || !found.isEmpty() || withheld || readers.isEmpty() || request.maxRecords() <= 0) {
             if (found.isEmpty() && request.shareSessionEpoch() == ShareRequestMetadata.INITIAL_EPOCH) {
                 readers.keySet().forEach(key -> found.put(key, empty(key)));
             }
@@ -156,7 +162,7 @@ final class WaitingShareFetch {
     }
 
     private void acquire(PartitionId key, ShareReader reader) throws IOException {
-        if (records >= request.maxRecords() || (bytes > 0 && bytes >= bytesMax)) {
+        if (withheld || records >= request.maxRecords() || (bytes > 0 && bytes >= bytesMax)) {
             return;
         }
         Acquisition locks = new Acquisition(
@@ -164,7 +170,7 @@ final class WaitingShareFetch {
                 context.leader().nowMs() + session.group().rules().lockMs(),
                 request.maxRecords() - records,
                 request.shareAcquireMode() == RECORD_LIMIT);
-        SliceRecords slice = reader.acquire(locks, bytesMax - bytes, bytes == 0);
+        SliceRecords slice = reader.acquire(locks, bytesMax - bytes, bytes == 0, this::admit);
         if (slice != null) {
             found.put(key, empty(key).setRecords(slice).setAcquiredRecords(locks.ranges()));
             bytes += slice.sizeInBytes();
@@ -172,7 +178,14 @@ final class WaitingShareFetch {
         }
     }
 
-    private void read(PartitionId key, ShareReader reader, Read step) {
+    /** Locked records must be sent, so the quota decides before the first lock of each look. The rest of the response is charged afterwards. */
+private boolean admit(int foundBytes) {
+admitted = admitted || quota.test(foundBytes);
+withheld = !admitted;
+return admitted;
+}
+
+private void read(PartitionId key, ShareReader reader, Read step) {
         try {
             if (!found.containsKey(key)) {
                 step.run();
