@@ -1,5 +1,7 @@
 package io.kagami.protocol;
 
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -17,6 +19,14 @@ public final class Printable {
 
     /** A list ends with the item that reaches this length. */
     private static final int LIST_CHARACTERS_MAX = 3_000;
+
+    private static final Pattern PLAIN = Pattern.compile("[\\w.:/@*=+,\\[\\]-]+");
+
+    /** The characters that delimit a name or a command, and those that look like them. */
+    private static final Pattern DELIMITER = Pattern.compile("['\"`\\p{Pi}\\p{Pf}\\u00b4\\u02b9-\\u02cb\\u2032\\uff07\\uff40]");
+
+    private static final Pattern QUOTED = Pattern.compile("(?<!\\w)'([^']*+)'(?!\\w)");
+    private static final Pattern ESCAPE = Pattern.compile("\\\\u([0-9a-f]{4})");
 
     private Printable() {}
 
@@ -47,14 +57,34 @@ public final class Printable {
         }
     }
 
-    /** Shortens the name, and escapes control characters, line separators and surrogates. */
+    /** A name for a sentence: shortened, {@link #quoted}, and with control characters, line separators and surrogates escaped. Apply it once. */
     public static String of(String name) {
-        return escape(shorten(name), false);
+        return quoted(escape(shorten(name), false));
     }
 
-    /** Like {@link #of}, but also escapes the double quote that delimits the value of a log field. */
+    /** Puts anything but a plain word in single quotes and escapes its own quotes and backticks, so that it cannot pass for advice or a command. */
+    public static String quoted(String value) {
+        return PLAIN.matcher(value).matches()
+                ? value
+                : "'" + DELIMITER.matcher(value).replaceAll(found -> Matcher.quoteReplacement(escape(found.group().charAt(0)))) + "'";
+    }
+
+    /** Reverses {@link #quoted} for each name of a list. */
+    public static String unquoted(String names) {
+        return QUOTED.matcher(names).replaceAll(name -> Matcher.quoteReplacement(
+                PLAIN.matcher(name.group(1)).matches() ? name.group() : withDelimiters(name.group(1))));
+    }
+
+    private static String withDelimiters(String name) {
+        return ESCAPE.matcher(name).replaceAll(found -> {
+            String character = Character.toString(Integer.parseInt(found.group(1), 16));
+            return Matcher.quoteReplacement(DELIMITER.matcher(character).matches() ? character : found.group());
+        });
+    }
+
+    /** Like {@link #of}, for the value of a log field, which the log puts in double quotes. */
     public static String logValue(String name) {
-        return of(name).replace("\"", "\\\"");
+        return escape(shorten(name), false).replace("\"", "\\\"").replace("`", escape('`'));
     }
 
     /** For messages and patterns: backslashes stay, and the limit is 8,000 characters. */
@@ -64,7 +94,11 @@ public final class Printable {
                 true);
     }
 
-    private static String escape(String name, boolean keepBackslashes) {
+    private static String escape(char c) {
+return String.format("\\u%04x", (int) c);
+}
+
+private static String escape(String name, boolean keepBackslashes) {
         StringBuilder out = new StringBuilder();
         for (int i = 0; i < name.length(); i++) {
             char c = name.charAt(i);
@@ -77,7 +111,7 @@ public final class Printable {
             if (harmless) {
                 out.append(c);
             } else {
-                out.append(String.format("\\u%04x", (int) c));
+                out.append(escape(c));
             }
         }
         return out.toString();

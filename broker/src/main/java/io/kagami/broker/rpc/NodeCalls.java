@@ -221,7 +221,7 @@ public final class NodeCalls {
 
     /** Fails one call only, not the others in its request. */
     private Refused unreadable(int sender, IOException cause) {
-        LOG.warn("Cannot read a frame from node {}: {}", sender, Printable.of(cause.toString()));
+        LOG.warn("Cannot read a frame from node {}: {}", sender, Printable.text(cause.toString()));
         return unsupported(sender);
     }
 

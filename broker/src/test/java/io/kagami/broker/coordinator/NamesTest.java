@@ -11,9 +11,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class NamesTest {
     @Test
     void aNameFromAClientCannotForgeALogLine() {
-        assertThat(Printable.of("group-1 ü 鏡")).isEqualTo("group-1 ü 鏡");
+        assertThat(Printable.of("group-1 ü 鏡")).isEqualTo("'group-1 ü 鏡'");
         assertThat(Printable.of("a\nERROR\r\u001b[31m\u0000\u2028\u202e\\"))
-                .isEqualTo("a\\u000aERROR\\u000d\\u001b[31m\\u0000\\u2028\\u202e\\u005c");
+                .isEqualTo("'a\\u000aERROR\\u000d\\u001b[31m\\u0000\\u2028\\u202e\\u005c'");
         assertThat(Printable.of("x".repeat(257))).matches("x{256}\\.\\.\\.[0-9a-f]{32}");
     }
 

@@ -204,7 +204,7 @@ final class AclOptions {
     private <E extends Enum<E>> E constant(String option, String text, Set<E> choices) {
         return AclNames.find(text, choices)
                 .orElseThrow(
-                        () -> usage(option + " must be one of " + choices + ", not '" + Printable.of(text) + "'."));
+                        () -> usage(option + " must be one of " + choices + ", not '" + Printable.text(Printable.shorten(text)) + "'."));
     }
 
     private ParameterException usage(String message) {

@@ -14,7 +14,7 @@ public final class NoticeJson {
     public static Map<String, Object> of(Notice notice) {
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("code", notice.code());
-        map.put("values", notice.values());
+        map.put("values", notice.rawValues());
         map.put("remedy", notice.remedy().map(Remedy::name).orElse(null));
         return map;
     }

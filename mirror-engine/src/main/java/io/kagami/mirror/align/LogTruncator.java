@@ -385,7 +385,7 @@ final class LogTruncator {
                         from - 1,
                         mark,
                         -1,
-                        "group " + Printable.shorten(group) + " had committed " + from + " and was reset to "
+                        "group " + Printable.of(group) + " had committed " + from + " and was reset to "
                                 + plan.rewindTo(),
                         null);
     }

@@ -175,7 +175,7 @@ final class PushConnection {
             throw new Halt(StatusCode.PUSH_REJECTED
                     .of(sent.write().offset(), error.name())
                     .with("detail", response.errorMessage())
-                    .map(Printable::of));
+                    .map(Printable::text));
         }
         TargetClient.check(
                 ApiKeys.PRODUCE,

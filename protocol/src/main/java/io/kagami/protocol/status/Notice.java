@@ -1,5 +1,7 @@
 package io.kagami.protocol.status;
 
+import io.kagami.protocol.Printable;
+import java.util.Set;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -23,6 +25,15 @@ public record Notice(String code, Map<String, String> values) {
     public static final String ATTEMPTS = "attempts";
     /** The optional value that holds a more specific code. */
     public static final String CAUSE = "cause";
+
+    /** These values are one foreign word, as it was received. Sentences quote it. */
+    private static final Set<String> WORDS = Set.of("config", "value", "clusterId", "pinnedId");
+
+    /** Beside a {@code config}, these are its values. */
+    private static final Set<String> CONFIG_VALUES = Set.of("source", "destination");
+
+    /** These values list names that {@link Printable#of} has quoted. */
+    private static final Set<String> NAMES = Set.of("acl", "acls", "configs", "group", "groups", "names", "principal", "principals", "quotas", "resource", "resources", "transactionalIds", "user", "users", SUBJECTS);
 
     private static final int VALUES_MAX = 16;
     private static final int CHARACTERS_MAX = 8_000;
@@ -56,6 +67,19 @@ public record Notice(String code, Map<String, String> values) {
         return causes.isEmpty() ? this : with(CAUSE, causes.get(0).code());
     }
 
+    /** The values for programs: names have no quotes. A value that is a sentence keeps them. */
+    public Map<String, String> rawValues() {
+        Map<String, String> raw = new TreeMap<>(values);
+        raw.replaceAll((name, value) -> NAMES.contains(name) ? Printable.unquoted(value) : value);
+        return raw;
+    }
+
+    private Map<String, String> quotedValues() {
+        Map<String, String> quoted = new TreeMap<>(values);
+        quoted.replaceAll((name, value) -> WORDS.contains(name) || (CONFIG_VALUES.contains(name) && values.containsKey("config")) ? Printable.quoted(value) : value);
+        return quoted;
+    }
+
     public boolean is(StatusCode other) {
         return code.equals(other.name());
     }
@@ -69,7 +93,7 @@ public record Notice(String code, Map<String, String> values) {
         return StatusCode.named(code)
                 .map(known ->
                         "<node {node}: ><{subjects}: >" + known.template() + "< (gave up after {attempts} attempts)>")
-                .map(template -> Template.fill(template, values, context))
+                .map(template -> Template.fill(template, quotedValues(), context))
                 .orElseGet(() -> code + " " + values);
     }
 

@@ -115,7 +115,7 @@ public final class ConsumerGroupHandler {
                                 DescribedGroup found = shard.describeConsumerGroup(groupId);
                                 return found == null
                                         ? failed(groupId, Errors.GROUP_ID_NOT_FOUND)
-                                                .setErrorMessage("Group " + Printable.shorten(groupId)
+                                                .setErrorMessage("Group " + Printable.of(groupId)
                                                         + (!shard.has(groupId)
                                                                 ? " not found."
                                                                 : " is not a consumer group."))

@@ -188,7 +188,7 @@ public final class GroupHandler {
         return version < GROUP_ID_NOT_FOUND_FROM
                 ? group
                 : group.setErrorCode(Errors.GROUP_ID_NOT_FOUND.code())
-                        .setErrorMessage("Group " + Printable.shorten(groupId)
+                        .setErrorMessage("Group " + Printable.of(groupId)
                                 + (ofOtherType ? " is not a classic group." : " not found."));
     }
 

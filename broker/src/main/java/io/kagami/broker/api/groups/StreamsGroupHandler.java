@@ -110,7 +110,7 @@ public final class StreamsGroupHandler {
         return found != null
                 ? found
                 : failed(groupId, Errors.GROUP_ID_NOT_FOUND)
-                        .setErrorMessage("Group " + Printable.shorten(groupId)
+                        .setErrorMessage("Group " + Printable.of(groupId)
                                 + (shard.has(groupId) ? " is not a streams group." : " not found."));
     }
 

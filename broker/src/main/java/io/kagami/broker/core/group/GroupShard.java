@@ -519,7 +519,7 @@ public final class GroupShard implements Shard<Outcome> {
                                 new ConsumerGroupHeartbeatResponseData()
                                         .setErrorCode(Errors.GROUP_ID_NOT_FOUND.code())
                                         .setErrorMessage(
-                                                "Group " + Printable.shorten(groupId) + " is not a consumer group."))
+                                                "Group " + Printable.of(groupId) + " is not a consumer group."))
                         .build();
     }
 

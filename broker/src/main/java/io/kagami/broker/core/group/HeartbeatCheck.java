@@ -38,7 +38,7 @@ final class HeartbeatCheck {
         if (request.serverAssignor() != null && limits.assignor(request.serverAssignor()) == null) {
             throw new GroupRefusal(
                     Errors.UNSUPPORTED_ASSIGNOR,
-                    "ServerAssignor " + Printable.shorten(request.serverAssignor()) + " is not supported, only "
+                    "ServerAssignor " + Printable.of(request.serverAssignor()) + " is not supported, only "
                             + limits.assignors().stream()
                                     .map(Assignor::kafkaName)
                                     .collect(Collectors.joining(", "))

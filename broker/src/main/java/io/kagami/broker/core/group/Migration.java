@@ -91,7 +91,7 @@ final class Migration {
     private static GroupRefusal stays(String groupId, String why) {
         return new GroupRefusal(
                 Errors.GROUP_ID_NOT_FOUND,
-                "Group " + Printable.shorten(groupId) + " is a classic group with members and stays one: " + why + ".");
+                "Group " + Printable.of(groupId) + " is a classic group with members and stays one: " + why + ".");
     }
 
     private static Map<Uuid, Map<Integer, Integer>> since(int epoch, Map<Uuid, Set<Integer>> partitions) {

@@ -138,7 +138,7 @@ abstract class ReconciledGroups<
             // fatal.
             throw new GroupRefusal(
                     rules.isSynced(groupId) ? Errors.UNKNOWN_MEMBER_ID : Errors.GROUP_ID_NOT_FOUND,
-                    "There is no " + type() + " group " + Printable.shorten(groupId) + ".");
+                    "There is no " + type() + " group " + Printable.of(groupId) + ".");
         }
         if (other != null && other.phase() != GroupPhase.EMPTY) {
             return convert(other);
@@ -250,8 +250,8 @@ abstract class ReconciledGroups<
         if (!seat.isClassic() && seat.holding().epoch() != Holding.AWAY) {
             throw new GroupRefusal(
                     Errors.UNRELEASED_INSTANCE_ID,
-                    "The instance id " + Printable.shorten(instanceId) + " is in use by member "
-                            + Printable.shorten(seat.memberId()) + ".");
+                    "The instance id " + Printable.of(instanceId) + " is in use by member "
+                            + Printable.of(seat.memberId()) + ".");
         }
         draft.replace(seat, memberId);
         return draft.group().member(memberId);
@@ -259,20 +259,20 @@ abstract class ReconciledGroups<
 
     static GroupRefusal unknown(String memberId) {
         return new GroupRefusal(
-                Errors.UNKNOWN_MEMBER_ID, "The group has no member " + Printable.shorten(memberId) + ".");
+                Errors.UNKNOWN_MEMBER_ID, "The group has no member " + Printable.of(memberId) + ".");
     }
 
     static void checkInstance(Seat<?, ?> seat, String memberId, String instanceId) {
         if (seat == null) {
             throw new GroupRefusal(
                     Errors.UNKNOWN_MEMBER_ID,
-                    "The group has no member with instance id " + Printable.shorten(instanceId) + ".");
+                    "The group has no member with instance id " + Printable.of(instanceId) + ".");
         }
         if (!seat.memberId().equals(memberId)) {
             throw new GroupRefusal(
                     Errors.FENCED_INSTANCE_ID,
-                    "The instance id " + Printable.shorten(instanceId) + " belongs to member "
-                            + Printable.shorten(seat.memberId()) + " now.");
+                    "The instance id " + Printable.of(instanceId) + " belongs to member "
+                            + Printable.of(seat.memberId()) + " now.");
         }
     }
 

@@ -104,7 +104,7 @@ final class ShareGroups {
         if (group == null) {
             throw new GroupRefusal(
                     Errors.GROUP_ID_NOT_FOUND,
-                    "Group " + Printable.shorten(groupId)
+                    "Group " + Printable.of(groupId)
                             + (ofOtherType.test(groupId) ? " is not a share group." : " not found."));
         }
         return group;

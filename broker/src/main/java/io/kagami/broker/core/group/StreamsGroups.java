@@ -79,7 +79,7 @@ final class StreamsGroups extends ReconciledGroups<StreamsGroup, StreamsDraft, S
     StreamsDraft convert(ClassicGroup group) {
         throw new GroupRefusal(
                 Errors.GROUP_ID_NOT_FOUND,
-                "Group " + Printable.shorten(group.groupId())
+                "Group " + Printable.of(group.groupId())
                         + " has members with the classic protocol. Stop them all before you change group.protocol.");
     }
 
@@ -157,7 +157,7 @@ final class StreamsGroups extends ReconciledGroups<StreamsGroup, StreamsDraft, S
             if (ofOtherType.test(request.groupId())) {
                 throw new GroupRefusal(
                         Errors.GROUP_ID_NOT_FOUND,
-                        "Group " + Printable.shorten(request.groupId())
+                        "Group " + Printable.of(request.groupId())
                                 + " is not a streams group. Use another application.id, or delete it with its offsets.");
             }
             StreamsDraft draft = draft(request.groupId(), request.memberEpoch() == JOINING);
@@ -283,7 +283,7 @@ final class StreamsGroups extends ReconciledGroups<StreamsGroup, StreamsDraft, S
                     && !seat.holding().has(key, partition)) {
                 throw new GroupRefusal(
                         Errors.INVALID_REQUEST,
-                        "The topology has no task " + Printable.shorten(key.subtopology()) + "_" + partition
+                        "The topology has no task " + Printable.of(key.subtopology()) + "_" + partition
                                 + ". Report only assigned tasks.");
             }
         }));

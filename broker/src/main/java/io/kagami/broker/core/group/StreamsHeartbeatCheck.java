@@ -83,7 +83,7 @@ final class StreamsHeartbeatCheck {
     }
 
     private static void check(Subtopology subtopology) {
-        String name = "Subtopology " + Printable.shorten(subtopology.subtopologyId());
+        String name = "Subtopology " + Printable.of(subtopology.subtopologyId());
         need(
                 subtopology.sourceTopicRegex().isEmpty(),
                 name + " selects its source topics by a pattern. Name them, or use group.protocol=classic.");

@@ -1,5 +1,6 @@
 package io.kagami.mirror.coordinator.inspect;
 
+import io.kagami.protocol.Printable;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.config.MirrorConfig;
@@ -303,7 +304,7 @@ public final class StartPlan {
                         Severity.WARNING,
                         FindingKind.MIRROR_CONFIG,
                         null,
-                        StatusCode.OFFSET_GAP_RECOMMENDED.of(Texts.some(List.copyOf(readers))));
+                        StatusCode.OFFSET_GAP_RECOMMENDED.of(Texts.some(readers.stream().map(Printable::of).toList())));
             }
             then.run();
         };

@@ -58,4 +58,9 @@ public final class TopicResults {
     public static List<Notice> naming(StatusCode code, Collection<String> items) {
         return items.isEmpty() ? List.of() : List.of(code.of(Texts.named(items, Printable::of)));
     }
+
+/** Like {@link #naming}, for phrases whose names are already printable. */
+public static List<Notice> listing(StatusCode code, List<String> phrases) {
+return phrases.isEmpty() ? List.of() : List.of(code.of(Texts.named(phrases, phrase -> phrase)));
+}
 }

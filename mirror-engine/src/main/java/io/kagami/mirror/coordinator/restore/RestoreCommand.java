@@ -227,7 +227,7 @@ public final class RestoreCommand implements Runnable, TopicStarter.Observer, St
             unfinished.get(topic).addAll(0, result.causes());
             unfinished
                     .get(topic)
-                    .addAll(TopicResults.naming(StatusCode.RESTORE_RESETS_CONFIGS, changes.configs(topic, true)));
+                    .addAll(TopicResults.listing(StatusCode.RESTORE_RESETS_CONFIGS, changes.configs(topic, true)));
             unfinished.get(topic).addAll(changes.holds(topic));
         }
     }

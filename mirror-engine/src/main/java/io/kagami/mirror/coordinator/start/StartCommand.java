@@ -130,7 +130,7 @@ public final class StartCommand implements Runnable, TopicStarter.Observer {
         kept.addAll(groups.destinationOnly());
         return TopicResults.plus(
                 TopicResults.plus(result, TopicResults.naming(StatusCode.START_KEEPS_OFFSETS, kept)),
-                TopicResults.naming(StatusCode.START_KEEPS_CONFIGS, changes.configs(result.topic(), false)));
+                TopicResults.listing(StatusCode.START_KEEPS_CONFIGS, changes.configs(result.topic(), false)));
     }
 
     private void warn(Notice notice, List<String> topics) {

@@ -1,5 +1,6 @@
 package io.kagami.mirror.core.config;
 
+import io.kagami.protocol.Printable;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -299,7 +300,7 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
         return changes.entrySet().stream()
                 .map(each -> each.getValue() == null
                         ? "the default " + each.getKey()
-                        : each.getKey() + "=" + each.getValue())
+                        : each.getKey() + "=" + Printable.of(each.getValue()))
                 .collect(Collectors.joining(", "));
     }
 }
