@@ -43,6 +43,7 @@ import io.kagami.broker.mirror.BrokerMirrors;
 import io.kagami.broker.mirror.ports.ClusterMembership;
 import io.kagami.broker.mirror.ports.ClusterMetadataPort;
 import io.kagami.broker.mirror.ports.MirrorAclsPort;
+import io.kagami.broker.mirror.ports.QuotasPort;
 import io.kagami.broker.mirror.retain.RetainLoop;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.move.MoveLoops;
@@ -192,6 +193,7 @@ final class RequestHandlers {
                 () -> node.live().now().topicDefaults(),
                 config.replicationFactor(),
                 new MirrorAclsPort(securityWriter, security.authorizer()),
+                new QuotasPort(securityWriter),
                 metadataOptions);
         NodeCheck nodes = nodeCheck(calls, groups);
         started.add("retained segments", new RetainLoop(shards, storage.logs().newRetainedSegments()))

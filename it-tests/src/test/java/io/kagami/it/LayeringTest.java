@@ -66,6 +66,7 @@ class LayeringTest {
                     ".sync.moves",
                     ".sync.configs",
                     ".sync.acls",
+                    ".sync.quotas",
                     ".sync.covered",
                     ".sync.offsets",
                     ".sync.timer",

@@ -1,7 +1,5 @@
 package io.kagami.protocol;
 
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -9,6 +7,8 @@ import java.util.Collection;
 import java.util.HexFormat;
 import java.util.StringJoiner;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Names that clients choose, made harmless for a log line or a terminal. */
 public final class Printable {
@@ -23,7 +23,8 @@ public final class Printable {
     private static final Pattern PLAIN = Pattern.compile("[\\w.:/@*=+,\\[\\]-]+");
 
     /** The characters that delimit a name or a command, and those that look like them. */
-    private static final Pattern DELIMITER = Pattern.compile("['\"`\\p{Pi}\\p{Pf}\\u00b4\\u02b9-\\u02cb\\u2032\\uff07\\uff40]");
+    private static final Pattern DELIMITER =
+            Pattern.compile("['\"`\\p{Pi}\\p{Pf}\\u00b4\\u02b9-\\u02cb\\u2032\\uff07\\uff40]");
 
     private static final Pattern QUOTED = Pattern.compile("(?<!\\w)'([^']*+)'(?!\\w)");
     private static final Pattern ESCAPE = Pattern.compile("\\\\u([0-9a-f]{4})");
@@ -66,13 +67,19 @@ public final class Printable {
     public static String quoted(String value) {
         return PLAIN.matcher(value).matches()
                 ? value
-                : "'" + DELIMITER.matcher(value).replaceAll(found -> Matcher.quoteReplacement(escape(found.group().charAt(0)))) + "'";
+                : "'"
+                        + DELIMITER
+                                .matcher(value)
+                                .replaceAll(found -> Matcher.quoteReplacement(
+                                        escape(found.group().charAt(0))))
+                        + "'";
     }
 
     /** Reverses {@link #quoted} for each name of a list. */
     public static String unquoted(String names) {
-        return QUOTED.matcher(names).replaceAll(name -> Matcher.quoteReplacement(
-                PLAIN.matcher(name.group(1)).matches() ? name.group() : withDelimiters(name.group(1))));
+        return QUOTED.matcher(names)
+                .replaceAll(name -> Matcher.quoteReplacement(
+                        PLAIN.matcher(name.group(1)).matches() ? name.group() : withDelimiters(name.group(1))));
     }
 
     private static String withDelimiters(String name) {
@@ -95,10 +102,10 @@ public final class Printable {
     }
 
     private static String escape(char c) {
-return String.format("\\u%04x", (int) c);
-}
+        return String.format("\\u%04x", (int) c);
+    }
 
-private static String escape(String name, boolean keepBackslashes) {
+    private static String escape(String name, boolean keepBackslashes) {
         StringBuilder out = new StringBuilder();
         for (int i = 0; i < name.length(); i++) {
             char c = name.charAt(i);

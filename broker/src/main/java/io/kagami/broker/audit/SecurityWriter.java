@@ -6,6 +6,7 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.SecurityChange.AclsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.CredentialsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.QuotasChanged;
+import io.kagami.broker.core.cluster.SecurityChange.QuotasSynced;
 import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.broker.core.security.AclBatches;
 import io.kagami.protocol.acl.Acl;
@@ -77,10 +78,25 @@ public final class SecurityWriter {
     }
 
     public CompletionStage<Void> alterQuotas(AuditLog.Actor actor, QuotasChanged change) {
+        return cluster.alterSecurity(change)
+                .thenCompose(before -> audit.record("quota.altered", actor, quotaDetails(change)));
+    }
+
+    public CompletionStage<Void> syncQuotas(AuditLog.Actor actor, QuotasSynced synced) {
+        return cluster.alterSecurity(synced)
+                .thenCompose(before -> audit.recordAll(
+                        "quota.altered",
+                        actor,
+                        synced.quotas().stream()
+                                .map(SecurityWriter::quotaDetails)
+                                .toList()));
+    }
+
+    private static Map<String, Object> quotaDetails(QuotasChanged change) {
         Map<String, Object> details = new HashMap<>();
         details.put("user", change.entity().user());
         details.put("clientId", change.entity().clientId());
         details.put("quotas", change.changes());
-        return cluster.alterSecurity(change).thenCompose(before -> audit.record("quota.altered", actor, details));
+        return details;
     }
 }

@@ -95,6 +95,7 @@ public final class MirrorAlteration {
     ConfigAdmission.Admitted admit(
             MirrorSpec mirror, Map<String, String> changes, boolean validateOnly, Access access) {
         throwIfPresent(aclSyncDenial(mirror, changes, access)
+                .or(() -> quotaSyncDenial(admission.affectsQuotaSync(mirror, changes), access))
                 .or(() -> guessDenial(mirror, changes, access))
                 .or(() -> Optional.ofNullable(pinned(mirror, changes))));
         return admission.admit(mirror.name(), mirror.configs(), changes, validateOnly);
@@ -113,6 +114,16 @@ public final class MirrorAlteration {
                         Refusal.of(
                                 Errors.CLUSTER_AUTHORIZATION_FAILED,
                                 "Changing which ACLs a mirror syncs, or the connection or the principal with which it syncs them, also needs ALTER on the cluster."));
+    }
+
+    /** Whoever controls a quota sync can throttle any client, so that needs the right to alter quotas. */
+    public static Optional<Refusal> quotaSyncDenial(boolean affectsSync, Access access) {
+        return !affectsSync || access.checkOnCluster(AclOperation.ALTER_CONFIGS)
+                ? Optional.empty()
+                : Optional.of(
+                        Refusal.of(
+                                Errors.CLUSTER_AUTHORIZATION_FAILED,
+                                "Changing quotas.sync, or the connection of a mirror that syncs quotas, also needs ALTER_CONFIGS on the cluster. Grant it with the acls add command."));
     }
 
     private static Optional<Refusal> guessDenial(MirrorSpec mirror, Map<String, String> changes, Access access) {

@@ -171,6 +171,8 @@ public final class MirrorApplication {
                     Errors.CLUSTER_AUTHORIZATION_FAILED.code(),
                     "Creating a mirror that syncs ACLs also needs ALTER on the cluster. Grant that, or set acls.exclude to '*'.");
         }
+        MirrorAlteration.throwIfPresent(
+                MirrorAlteration.quotaSyncDenial(isNew && ConfigAdmission.syncsQuotas(definition.configs()), access));
     }
 
     /** Null values delete their keys. Every given secret is included, because a changed connection requires them again. */

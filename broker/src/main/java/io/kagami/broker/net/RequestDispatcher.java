@@ -1,6 +1,7 @@
 package io.kagami.broker.net;
 
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.Response;
@@ -271,7 +272,7 @@ public final class RequestDispatcher extends ChannelInboundHandlerAdapter {
             return "(none)";
         }
         String cut = text.length() > 100 ? text.substring(0, 100) + "..." : text;
-        return cut.replaceAll("\\p{Cntrl}", "?");
+        return Printable.of(cut);
     }
 
     @Override

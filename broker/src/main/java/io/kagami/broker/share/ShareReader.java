@@ -1,6 +1,5 @@
 package io.kagami.broker.share;
 
-import java.util.function.IntPredicate;
 import io.kagami.broker.api.fetch.FetchReader;
 import io.kagami.broker.api.fetch.TimeLookup;
 import io.kagami.broker.core.group.OffsetReset;
@@ -17,6 +16,7 @@ import io.kagami.protocol.codec.SliceRecords;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntPredicate;
 
 /** Reads one partition for one member's fetch, and locks what it returns. Used by one thread; it never waits. */
 public final class ShareReader {
@@ -113,7 +113,8 @@ public final class ShareReader {
      * @param quota decides from the bytes found whether they may be locked
      * @return null if nothing was locked
      */
-    public SliceRecords acquire(Acquisition into, int bytesMax, boolean atLeastOne, IntPredicate quota) throws IOException {
+    public SliceRecords acquire(Acquisition into, int bytesMax, boolean atLeastOne, IntPredicate quota)
+            throws IOException {
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
             long previous = offset;
             offset = nextOffset();
@@ -130,9 +131,9 @@ public final class ShareReader {
                 return null;
             }
             try (LogSlice slice = found.get()) {
-if (!quota.test(slice.sizeInBytes())) {
-return null;
-}
+                if (!quota.test(slice.sizeInBytes())) {
+                    return null;
+                }
                 List<Batch> batches = SliceBatches.read(
                         slice, rules.readCommitted() ? FetchReader.aborted(view, slice) : null, BATCHES_MAX);
                 List<Batch> used = group.with(shared, () -> shared.acquire(offset, batches, view, into, rules));

@@ -207,6 +207,15 @@ class MirrorApplicationTest {
     }
 
     @Test
+    void aNewQuotaSyncNeedsTheRightToAlterQuotas() {
+        access = new AllBut(AclOperation.ALTER_CONFIGS);
+
+        assertThat(apply(true, mirror("new", "p")).errorCode()).isZero();
+        assertThat(apply(true, mirror("new", "p", "quotas.sync", "true")).errorCode())
+                .isEqualTo(DENIED);
+    }
+
+    @Test
     void aConcurrentChangeRefusesEverything() {
         MirrorApplication stale = application(false, mirror("new", "p"), mirror("m", "other"));
         propose(new MirrorRecord.MirrorConfigChanged("m", Map.of("salvage", "false")));

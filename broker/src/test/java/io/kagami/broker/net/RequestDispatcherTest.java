@@ -181,7 +181,7 @@ class RequestDispatcherTest {
 
     @Test
     void namesOfClientsAreShownWithoutControlCharacters() {
-        assertThat(RequestDispatcher.printable("a\u001b[31m\nb")).isEqualTo("a?[31m?b");
+        assertThat(RequestDispatcher.printable("a\u001b[31m\nb")).isEqualTo("'a\\u001b[31m\\u000ab'");
         assertThat(RequestDispatcher.printable(null)).isEqualTo("(none)");
         assertThat(RequestDispatcher.printable("x".repeat(500))).hasSize(103);
     }

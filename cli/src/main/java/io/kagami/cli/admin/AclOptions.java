@@ -203,8 +203,8 @@ final class AclOptions {
 
     private <E extends Enum<E>> E constant(String option, String text, Set<E> choices) {
         return AclNames.find(text, choices)
-                .orElseThrow(
-                        () -> usage(option + " must be one of " + choices + ", not '" + Printable.text(Printable.shorten(text)) + "'."));
+                .orElseThrow(() -> usage(option + " must be one of " + choices + ", not '"
+                        + Printable.text(Printable.shorten(text)) + "'."));
     }
 
     private ParameterException usage(String message) {

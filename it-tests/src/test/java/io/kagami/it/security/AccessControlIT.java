@@ -190,6 +190,11 @@ class AccessControlIT {
             assertThat(alter(team, "team-own", Map.of("acls.exclude", ""))).isEqualTo(DENIED);
             assertThat(alter(team, "team-synced", unreachableSource())).isEqualTo(DENIED);
             assertThat(alter(team, "team-own", unreachableSource())).isZero();
+            var withQuotas = new CreateClusterMirrorRequest(
+                    "team-quotas", Map.of("bootstrap.servers", "127.0.0.1:" + Ports.free(), "quotas.sync", "true"));
+            assertThat(team.ask(PrivateApi.CREATE_CLUSTER_MIRROR, withQuotas, MirrorResponse.class)
+                            .errorCode())
+                    .isEqualTo(DENIED);
             assertThat(team.ask(
                                     PrivateApi.LIST_CLUSTER_MIRRORS,
                                     new ListClusterMirrorsRequest(),

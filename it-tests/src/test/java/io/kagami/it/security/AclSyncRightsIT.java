@@ -173,6 +173,19 @@ class AclSyncRightsIT {
     }
 
     @Test
+    void aQuotaSyncNeedsTheRightToAlterQuotas() {
+        Map<String, String> configs = with("acls.exclude", "*");
+        create("quotas", configs);
+        configs.put("quotas.sync", " TRUE");
+        assertThat(throughEachApi("team", "quotas", configs)).containsOnly(Errors.CLUSTER_AUTHORIZATION_FAILED);
+        assertThat(alter("admin", "quotas", configs)).isEqualTo(Errors.NONE);
+        assertThat(throughEachApi("team", "quotas", configs)).containsOnly(Errors.NONE);
+
+        configs.put("bootstrap.servers", "127.0.0.1:" + Ports.free());
+        assertThat(throughEachApi("team", "quotas", configs)).containsOnly(Errors.CLUSTER_AUTHORIZATION_FAILED);
+    }
+
+    @Test
     void noOperationStartsOrRedirectsASync() {
         Map<String, String> address = Map.of("bootstrap.servers", "127.0.0.1:" + Ports.free());
         assertThat(List.of(

@@ -81,6 +81,7 @@ public record MirrorConfig(
             int groupsEveryMs,
             boolean shareAcknowledgements,
             boolean destructiveConfigs,
+            boolean quotas,
             AclRules aclsInclude,
             AclRules aclsExclude) {
         public boolean syncsAcls() {

@@ -92,6 +92,7 @@ public final class MirrorConfigReader {
                 has(MirrorKey.GROUPS_INTERVAL) ? number(MirrorKey.GROUPS_INTERVAL, 1000, 86_400_000) : 0,
                 either(MirrorKey.SHARE_ACKNOWLEDGEMENTS, "false", "true"),
                 either(MirrorKey.CONFIG_DESTRUCTIVE, "hold", "apply"),
+                either(MirrorKey.QUOTAS_SYNC, "false", "true"),
                 aclRules(MirrorKey.ACLS_INCLUDE),
                 aclRules(MirrorKey.ACLS_EXCLUDE));
     }

@@ -171,6 +171,11 @@ public enum MirrorKey {
             "",
             ConfigDef.Type.LIST,
             "Regular expressions for users, with or without `User:`, that need not log in after a failover. `.*` turns the check of logins off."),
+    QUOTAS_SYNC(
+            "quotas.sync",
+            "false",
+            ConfigDef.Type.BOOLEAN,
+            "Whether to sync client quotas. Changing it needs ALTER_CONFIGS on the cluster, and the sync needs DESCRIBE_CONFIGS on the source's."),
     GROUPS_EXCLUDE(
             "groups.exclude",
             "",

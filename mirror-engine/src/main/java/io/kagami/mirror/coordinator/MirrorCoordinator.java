@@ -330,7 +330,9 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                         .flatMap(List::stream)
                         .toList(),
                 syncs.held(),
-                Stream.concat(syncs.report().stream(), drains()).toList());
+                Stream.of(syncs.report().stream(), syncs.quotas().report().stream(), drains())
+                        .flatMap(reports -> reports)
+                        .toList());
     }
 
     @Override

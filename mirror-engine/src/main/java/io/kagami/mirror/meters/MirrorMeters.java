@@ -27,7 +27,8 @@ public final class MirrorMeters {
 
     public static final String CONFIGS = "configs";
     public static final String ACLS = "acls";
-    private static final List<String> SYNCS = List.of(GROUPS, CONFIGS, ACLS);
+    public static final String QUOTAS = "quotas";
+    private static final List<String> SYNCS = List.of(GROUPS, CONFIGS, ACLS, QUOTAS);
     static final int TOPIC_TAGS_MAX = 500;
     private static final int ERROR_TAGS_MAX = 100;
     /** A stored cut can be older than the process, so its time can be negative. */
@@ -254,6 +255,7 @@ public final class MirrorMeters {
     public void resigned() {
         syncedAtMs.get(GROUPS).set(-1);
         syncedAtMs.get(ACLS).set(-1);
+        syncedAtMs.get(QUOTAS).set(-1);
         groups(0, 0);
         sourceTail(0, 0);
         cut(-1, false);

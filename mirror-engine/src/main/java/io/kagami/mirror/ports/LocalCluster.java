@@ -153,6 +153,8 @@ public interface LocalCluster {
 
     LocalAcls acls();
 
+    LocalQuotas quotas();
+
     LocalGroupConfigs groupConfigs();
 
     /** Whether a full disk, of any node, keeps the partition from taking records. Every node can tell. */

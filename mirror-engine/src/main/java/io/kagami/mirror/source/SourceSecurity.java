@@ -7,10 +7,12 @@ import io.kagami.protocol.acl.AclMessages;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.UnsupportedApi;
 import io.kagami.protocol.client.admin.Call;
+import io.kagami.protocol.client.admin.ClientQuota;
 import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.client.admin.SecurityCalls;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -40,6 +42,26 @@ public record SourceSecurity(SourceCluster source) {
                                             failed);
                                 case SECURITY_DISABLED -> ok.accept(Optional.empty());
                                 default -> failed.accept(result.error().exception());
+                            }
+                        },
+                        failed),
+                failed);
+    }
+
+    public record Quotas(String clusterId, int brokers, Map<ClientQuota, Double> values) {}
+
+    /** Needs DESCRIBE_CONFIGS on the cluster. The cluster ID is checked first. */
+    public void quotas(Consumer<Quotas> ok, Consumer<Throwable> failed) {
+        source.metadata(
+                List.of(),
+                verified -> source.sendToAny(
+                        ClientQuota.describeAll(),
+                        result -> {
+                            if (result.ok()) {
+                                ok.accept(new Quotas(
+                                        verified.clusterId(), verified.nodes().size(), result.value()));
+                            } else {
+                                failed.accept(result.error().exception());
                             }
                         },
                         failed),

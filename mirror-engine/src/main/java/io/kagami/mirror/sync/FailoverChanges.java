@@ -143,7 +143,8 @@ public final class FailoverChanges {
         return before.changesTo(after.overrides()).keySet().stream()
                 .filter(key ->
                         !RetentionRules.MARKERS.contains(key) && !Objects.equals(before.value(key), after.value(key)))
-                .map(key -> key + " from " + Printable.of(String.valueOf(before.value(key))) + " to " + Printable.of(String.valueOf(after.value(key))))
+                .map(key -> key + " from " + Printable.of(String.valueOf(before.value(key))) + " to "
+                        + Printable.of(String.valueOf(after.value(key))))
                 .toList();
     }
 

@@ -37,6 +37,7 @@ import io.kagami.mirror.sync.offsets.CommitTail;
 import io.kagami.mirror.sync.offsets.GapOffsets;
 import io.kagami.mirror.sync.offsets.GroupSync;
 import io.kagami.mirror.sync.offsets.SyncedGroups;
+import io.kagami.mirror.sync.quotas.QuotaSync;
 import io.kagami.mirror.sync.timer.SyncTimer;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
@@ -72,6 +73,7 @@ public final class Syncs {
     private final SyncedGroups synced;
     private final GroupSync groupSync;
     private final GroupConfigSync groupConfigs;
+    private final QuotaSync quotas;
     private final GroupComparison comparison;
     private final ReceiptOffsets receiptOffsets;
     private final OffsetClamp clamp;
@@ -110,6 +112,7 @@ public final class Syncs {
         this.covered = new CoveredOffsets(mirror, synced, coveredStore, coverage, clock);
         this.groupSync = new GroupSync(mirror, source, synced, leaders, coverage);
         this.groupConfigs = new GroupConfigSync(mirror, source, synced);
+        this.quotas = new QuotaSync(mirror, source);
         this.comparison = new GroupComparison(mirror, leaders, synced, covered);
 
         Changelogs changelogs = new Changelogs(mirror, source, leaders, synced);
@@ -244,6 +247,10 @@ public final class Syncs {
         return synced.groupsOf(topics);
     }
 
+    public QuotaSync quotas() {
+        return quotas;
+    }
+
     public FailoverChanges failoverChanges() {
         return failoverChanges;
     }
@@ -265,6 +272,7 @@ public final class Syncs {
         configs.soon();
         groups.soon();
         acls.timer().soon();
+        quotas.soon();
     }
 
     /** @param coveredRows as earlier coordinators have stored them */
@@ -276,6 +284,7 @@ public final class Syncs {
         groupSync.load();
         groups.begin();
         acls.timer().begin();
+        quotas.soon();
     }
 
     public void onMetadata() {
@@ -286,6 +295,7 @@ public final class Syncs {
     public void mirroring() {
         groups.soon();
         acls.timer().soon();
+        quotas.soon();
         configs.soon();
     }
 
@@ -317,8 +327,9 @@ public final class Syncs {
      * mirror's configuration asks for, or that only lag causes, is a warning.
      */
     public void compare(List<String> topics, Consumer<List<MirrorFinding>> done) {
-        acls.timer()
-                .now(() -> configs.now(() -> groups.now(() -> groupConfigs.now(() -> done.accept(findings(topics))))));
+        Runnable report = () -> quotas.compare(ofQuotas -> done.accept(
+                Stream.concat(findings(topics).stream(), ofQuotas.stream()).toList()));
+        acls.timer().now(() -> configs.now(() -> groups.now(() -> groupConfigs.now(report))));
     }
 
     private List<MirrorFinding> findings(List<String> topics) {
@@ -462,5 +473,6 @@ public final class Syncs {
         moves.close();
         configSync.coordinate(false);
         acls.close();
+        quotas.close();
     }
 }

@@ -56,11 +56,13 @@ public record Acl(
             return Optional.of("The CLUSTER resource must be named " + AclResource.CLUSTER_NAME + ".");
         }
         if (!principal.contains(":")) {
-            return Optional.of("The principal must have the form User:NAME, not '" + Printable.text(Printable.shorten(principal)) + "'.");
+            return Optional.of("The principal must have the form User:NAME, not '"
+                    + Printable.text(Printable.shorten(principal)) + "'.");
         }
         return AclHosts.isValid(host)
                 ? Optional.empty()
-                : Optional.of("The host must be *, an IP address or a CIDR range, not '" + Printable.text(Printable.shorten(host)) + "'.");
+                : Optional.of("The host must be *, an IP address or a CIDR range, not '"
+                        + Printable.text(Printable.shorten(host)) + "'.");
     }
 
     public boolean denies() {

@@ -33,7 +33,7 @@ public final class HostPort {
                     "a bootstrap server is not host:port; credentials belong in sasl.jaas.config");
         }
         boolean several = text.chars().anyMatch(c -> c == ';' || Character.isWhitespace(c));
-        throw new IllegalArgumentException("bootstrap server '" + Printable.text(Printable.shorten(server)) + "' is not host:port"
-                + (several ? "; for several servers, separate with commas" : ""));
+        throw new IllegalArgumentException("bootstrap server '" + Printable.text(Printable.shorten(server))
+                + "' is not host:port" + (several ? "; for several servers, separate with commas" : ""));
     }
 }

@@ -1,12 +1,12 @@
 package io.kagami.protocol.status;
 
 import io.kagami.protocol.Printable;
-import java.util.Set;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -33,7 +33,22 @@ public record Notice(String code, Map<String, String> values) {
     private static final Set<String> CONFIG_VALUES = Set.of("source", "destination");
 
     /** These values list names that {@link Printable#of} has quoted. */
-    private static final Set<String> NAMES = Set.of("acl", "acls", "configs", "group", "groups", "names", "principal", "principals", "quotas", "resource", "resources", "transactionalIds", "user", "users", SUBJECTS);
+    private static final Set<String> NAMES = Set.of(
+            "acl",
+            "acls",
+            "configs",
+            "group",
+            "groups",
+            "names",
+            "principal",
+            "principals",
+            "quotas",
+            "resource",
+            "resources",
+            "transactionalIds",
+            "user",
+            "users",
+            SUBJECTS);
 
     private static final int VALUES_MAX = 16;
     private static final int CHARACTERS_MAX = 8_000;
@@ -76,7 +91,10 @@ public record Notice(String code, Map<String, String> values) {
 
     private Map<String, String> quotedValues() {
         Map<String, String> quoted = new TreeMap<>(values);
-        quoted.replaceAll((name, value) -> WORDS.contains(name) || (CONFIG_VALUES.contains(name) && values.containsKey("config")) ? Printable.quoted(value) : value);
+        quoted.replaceAll(
+                (name, value) -> WORDS.contains(name) || (CONFIG_VALUES.contains(name) && values.containsKey("config"))
+                        ? Printable.quoted(value)
+                        : value);
         return quoted;
     }
 

@@ -323,9 +323,14 @@ public enum StatusCode {
     QUOTAS_DIFFER("client quotas differ from the source's: {quotas}", Remedy.SYNC_QUOTAS),
     QUOTAS_KEPT("these quotas were set on the destination or synced from another source, and are kept: {quotas}"),
     QUOTAS_UNSUPPORTED("Kagami cannot enforce these quotas of the source: {quotas}"),
-    QUOTA_FENCES("these quotas seem meant to stop clients on the source, and are not synced: {quotas}", Remedy.SET_QUOTAS),
-    QUOTAS_FROZEN("quotas are not synced, because writers have begun to move to the destination: {quotas}", Remedy.SET_QUOTAS),
-    QUOTAS_PER_BROKER("quotas apply per broker, and the source has {source} brokers but the destination {destination}, so equal quotas allow {percent}% of the total rate", Remedy.SET_QUOTAS),
+    QUOTA_FENCES(
+            "these quotas seem meant to stop clients on the source, and are not synced: {quotas}", Remedy.SET_QUOTAS),
+    QUOTAS_FROZEN(
+            "quotas are not synced, because writers have begun to move to the destination: {quotas}",
+            Remedy.SET_QUOTAS),
+    QUOTAS_PER_BROKER(
+            "quotas apply per broker, and the source has {source} brokers but the destination {destination}, so equal quotas allow {percent}% of the total rate",
+            Remedy.SET_QUOTAS),
     QUOTAS_DENIED("the source's quotas cannot be read, so they are neither compared nor synced", Remedy.ALLOW_QUOTAS),
     QUOTAS_UNKNOWN("quotas could not be compared or synced: {reason}"),
     SHARE_GROUPS(

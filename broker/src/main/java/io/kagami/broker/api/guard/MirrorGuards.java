@@ -6,8 +6,10 @@ import static org.apache.kafka.common.acl.AclOperation.ALTER;
 import static org.apache.kafka.common.acl.AclOperation.CREATE;
 import static org.apache.kafka.common.acl.AclOperation.DESCRIBE;
 
+import io.kagami.broker.config.MirrorAlteration;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.config.MirrorKey;
+import io.kagami.mirror.config.admission.ConfigAdmission;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.MirrorRequest;
@@ -41,7 +43,15 @@ public final class MirrorGuards {
 
     public static CompletionStage<ApiMessage> create(Call call) {
         return call.require(
-                CREATE, CLUSTER_MIRROR, call.body(MirrorRequest.class).mirror(), MirrorGuards::restrictAclSync);
+                CREATE, CLUSTER_MIRROR, call.body(MirrorRequest.class).mirror(), MirrorGuards::restrictSyncs);
+    }
+
+    private static CompletionStage<ApiMessage> restrictSyncs(Call call) {
+        boolean syncsQuotas = ConfigAdmission.syncsQuotas(
+                call.body(CreateClusterMirrorRequest.class).configs());
+        return MirrorAlteration.quotaSyncDenial(syncsQuotas, call.access())
+                .map(denial -> call.fail(Errors.CLUSTER_AUTHORIZATION_FAILED, denial.message()))
+                .orElseGet(() -> restrictAclSync(call));
     }
 
     private static CompletionStage<ApiMessage> restrictAclSync(Call call) {

@@ -12,8 +12,8 @@ import io.kagami.broker.net.ErrorResponses;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.client.admin.ClientQuota;
 import io.kagami.protocol.platform.Tasks;
-import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -71,7 +71,7 @@ final class QuotaHandler {
         }
         DescribeClientQuotasResponseData response = new DescribeClientQuotasResponseData();
         new TreeMap<>(security.state().quotas()).forEach((entity, values) -> {
-            Map<String, String> parts = parts(entity);
+            Map<String, String> parts = entity.parts();
             if ((!body.strict() || types.equals(parts.keySet()))
                     && body.components().stream()
                             .allMatch(component -> matches(component, parts.get(component.entityType())))) {
@@ -79,14 +79,6 @@ final class QuotaHandler {
             }
         });
         return completedFuture(response);
-    }
-
-    private static Map<String, String> parts(QuotaEntity entity) {
-        Map<String, String> parts = new TreeMap<>();
-        parts.put(USER, entity.user());
-        parts.put(CLIENT_ID, entity.clientId());
-        parts.values().removeIf(Objects::isNull);
-        return parts;
     }
 
     private static boolean matches(ComponentData component, String name) {
@@ -155,13 +147,7 @@ final class QuotaHandler {
                 return invalid("Quota " + op.key() + " cannot be " + op.value()
                         + "; it must be positive, and a byte rate must be a whole number.");
             }
-            changes.put(
-                    op.key(),
-                    op.remove()
-                            ? null
-                            : BigDecimal.valueOf(op.value())
-                                    .stripTrailingZeros()
-                                    .toPlainString());
+            changes.put(op.key(), op.remove() ? null : ClientQuota.text(op.value()));
         }
         QuotasChanged change = new QuotasChanged(new QuotaEntity(parts.get(USER), parts.get(CLIENT_ID)), changes);
         return SecurityApis.outcome(

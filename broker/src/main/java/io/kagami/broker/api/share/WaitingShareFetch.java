@@ -1,6 +1,5 @@
 package io.kagami.broker.api.share;
 
-import java.util.function.IntPredicate;
 import io.kagami.broker.api.fetch.FetchReader;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.share.Acquisition;
@@ -25,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
@@ -49,22 +49,22 @@ final class WaitingShareFetch {
     private final ShareSession session;
     private final Session connection;
     private final IntPredicate quota;
-private final int bytesMax;
+    private final int bytesMax;
     private final long deadlineMs;
     private final Map<PartitionId, PartitionData> found = new LinkedHashMap<>();
     private final CompletableFuture<Map<PartitionId, PartitionData>> result = new CompletableFuture<>();
     private int bytes;
     private int records;
     private boolean waited;
-private boolean admitted;
-private boolean withheld;
+    private boolean admitted;
+    private boolean withheld;
 
     WaitingShareFetch(Context context, ShareFetchRequestData request, ShareSession session, Session connection) {
         this.context = context;
         this.request = request;
         this.session = session;
         this.connection = connection;
-this.quota = connection.fetchQuota();
+        this.quota = connection.fetchQuota();
         this.bytesMax = Math.max(0, Math.min(request.maxBytes(), context.bytesMax()));
         this.deadlineMs = context.leader().nowMs() + Math.max(0, request.maxWaitMs());
     }
@@ -96,7 +96,7 @@ this.quota = connection.fetchQuota();
             return;
         }
         admitted = false;
-Map<PartitionId, ShareReader> readers = readers();
+        Map<PartitionId, ShareReader> readers = readers();
         long leftMs = deadlineMs - context.leader().nowMs();
         if (leftMs <= 0 || !found.isEmpty() || hasMinBytes(readers)) {
             readers.forEach((key, reader) -> read(key, reader, () -> acquire(key, reader)));
@@ -179,13 +179,13 @@ Map<PartitionId, ShareReader> readers = readers();
     }
 
     /** Locked records must be sent, so the quota decides before the first lock of each look. The rest of the response is charged afterwards. */
-private boolean admit(int foundBytes) {
-admitted = admitted || quota.test(foundBytes);
-withheld = !admitted;
-return admitted;
-}
+    private boolean admit(int foundBytes) {
+        admitted = admitted || quota.test(foundBytes);
+        withheld = !admitted;
+        return admitted;
+    }
 
-private void read(PartitionId key, ShareReader reader, Read step) {
+    private void read(PartitionId key, ShareReader reader, Read step) {
         try {
             if (!found.containsKey(key)) {
                 step.run();

@@ -35,6 +35,7 @@ import io.kagami.broker.core.cluster.ReplicationChange.TruncationsApplied;
 import io.kagami.broker.core.cluster.SecurityChange.AclsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.CredentialsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.QuotasChanged;
+import io.kagami.broker.core.cluster.SecurityChange.QuotasSynced;
 import io.kagami.broker.core.cluster.SecurityChange.UsersImported;
 import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochsRaised;
@@ -101,7 +102,8 @@ enum RecordType {
     FORWARDING_SET(64, ForwardingSet::read),
     PUSH_REMEMBERED(69, PushRecord.Remembered::read),
     PUSH_FINISHED_RETAINING(70, in -> PushRecord.Finished.read(in, true)),
-    PUSH_RESTORED(71, PushRecord.Restored::read);
+    PUSH_RESTORED(71, PushRecord.Restored::read),
+    QUOTAS_SYNCED(75, QuotasSynced::read);
 
     private static final Map<Integer, RecordType> BY_ID =
             Stream.of(values()).collect(Collectors.toUnmodifiableMap(RecordType::id, type -> type));

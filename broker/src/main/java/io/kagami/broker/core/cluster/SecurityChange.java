@@ -1,11 +1,17 @@
 package io.kagami.broker.core.cluster;
 
 import io.kagami.broker.core.cluster.ClusterState.Change;
+import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.role.TopicRole;
+import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclOwners;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
 /** A change of the {@link SecurityState}. */
@@ -170,7 +176,7 @@ public sealed interface SecurityChange extends ClusterRecord {
         }
     }
 
-    /** A null value removes the quota with that key. */
+    /** A null value removes the quota with that key. A synced quota that is set becomes a local one. */
     record QuotasChanged(QuotaEntity entity, Map<String, String> changes) implements SecurityChange {
         @Override
         public RecordType type() {
@@ -179,7 +185,7 @@ public sealed interface SecurityChange extends ClusterRecord {
 
         @Override
         public SecurityState applyTo(SecurityState security) {
-            return security.withQuotas(entity, changes);
+            return security.withQuotas(entity, changes, null);
         }
 
         @Override
@@ -189,6 +195,81 @@ public sealed interface SecurityChange extends ClusterRecord {
 
         static QuotasChanged read(ByteReader in) {
             return new QuotasChanged(new QuotaEntity(in.string(), in.string()), in.strings());
+        }
+    }
+
+    /**
+     * Stores quotas that a mirror has read. They belong to its source until an operator sets them, so two mirrors of one source share them.
+     *
+     * @param source the cluster ID
+     */
+    record QuotasSynced(String source, List<QuotasChanged> quotas) implements SecurityChange {
+        /** Whether writers have begun to move from the source. Operators then throttle them there, or dismantle it. */
+        public static boolean isFrozen(ClusterImage image, String source) {
+            Set<String> mirrors = mirrorsOf(image, source);
+            return mirrors.stream()
+                            .flatMap(mirror -> image.operations().of(mirror).stream())
+                            .anyMatch(each -> !each.hasEnded() && each.status().kind() == MirrorOperation.Kind.DRAIN)
+                    || image.topics().values().stream()
+                            .map(TopicImage::role)
+                            .anyMatch(role -> mirrors.contains(role.pusher())
+                                    || (mirrors.contains(role.mirror())
+                                            && (role.isStopped()
+                                                    || role.isForwarded()
+                                                    || role.refill() == TopicRole.Refill.COPY_BACK)));
+        }
+
+        private static Set<String> mirrorsOf(ClusterImage image, String source) {
+            return image.mirrors().values().stream()
+                    .filter(mirror -> source.equals(mirror.sourceClusterId()))
+                    .map(MirrorSpec::name)
+                    .collect(Collectors.toCollection(HashSet::new));
+        }
+
+        @Override
+        public RecordType type() {
+            return RecordType.QUOTAS_SYNCED;
+        }
+
+        /** A failover or an operator's change can overtake the record. */
+        @Override
+        public Refusal check(ClusterState state) {
+            if (!state.brokers().supports(Feature.QUOTA_SYNC)) {
+                return Refusal.of(
+                        Errors.UNSUPPORTED_VERSION,
+                        "The quota sync needs the same release on every node; finish the upgrade first.");
+            }
+            if (mirrorsOf(state, source).isEmpty() || isFrozen(state, source)) {
+                return Refusal.of(Errors.INVALID_REQUEST, "The quotas of this source are no longer followed.");
+            }
+            return quotas.stream().anyMatch(change -> hasOtherOwner(state.security(), change))
+                    ? Refusal.of(Errors.INVALID_REQUEST, "A quota was set on the destination during the sync.")
+                    : null;
+        }
+
+        private boolean hasOtherOwner(SecurityState security, QuotasChanged change) {
+            return security.quotas().getOrDefault(change.entity(), Map.of()).keySet().stream()
+                    .anyMatch(key -> change.changes().containsKey(key)
+                            && !source.equals(
+                                    security.quotaSources(change.entity()).get(key)));
+        }
+
+        @Override
+        public SecurityState applyTo(SecurityState security) {
+            SecurityState result = security;
+            for (QuotasChanged change : quotas) {
+                result = result.withQuotas(change.entity(), change.changes(), source);
+            }
+            return result;
+        }
+
+        @Override
+        public void write(ByteWriter out) {
+            out.string(source).list(quotas, change -> change.write(out));
+        }
+
+        static QuotasSynced read(ByteReader in) {
+            return new QuotasSynced(in.string(), in.list(() -> QuotasChanged.read(in)));
         }
     }
 }

@@ -3,6 +3,7 @@ package io.kagami.broker.core.cluster;
 import io.kagami.broker.core.cluster.SecurityChange.AclsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.CredentialsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.QuotasChanged;
+import io.kagami.broker.core.cluster.SecurityChange.QuotasSynced;
 import io.kagami.protocol.acl.Acl;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +26,12 @@ final class SecurityCodec {
         new TreeMap<>(state.credentials())
                 .forEach((user, values) -> records.add(new CredentialsChanged(user, values, "")));
         records.addAll(state.imports().records());
-        new TreeMap<>(state.quotas()).forEach((entity, values) -> records.add(new QuotasChanged(entity, values)));
+        new TreeMap<>(state.quotas()).forEach((entity, values) -> {
+            records.add(new QuotasChanged(entity, values));
+            new TreeMap<>(state.quotaSources(entity))
+                    .forEach((key, source) -> records.add(new QuotasSynced(
+                            source, List.of(new QuotasChanged(entity, Map.of(key, values.get(key)))))));
+        });
         out.string(state.decoySeed())
                 .list(records, record -> record.write(out.int16(record.type().id())));
     }

@@ -10,6 +10,7 @@ import io.kagami.broker.core.cluster.MirrorRecord.MirrorsApplied;
 import io.kagami.broker.core.cluster.SecurityChange.AclsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.CredentialsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.QuotasChanged;
+import io.kagami.broker.core.cluster.SecurityChange.QuotasSynced;
 import io.kagami.broker.core.cluster.SecurityChange.UsersImported;
 import io.kagami.broker.core.cluster.TopicRecord.TopicCreated;
 import io.kagami.mirror.MirrorSpec;
@@ -52,6 +53,12 @@ public final class SettingsSize {
             return importGrowth(state.security(), imported);
         } else if (record instanceof QuotasChanged quotas) {
             return growth(nameOf(quotas.entity()), state.security().quotas().get(quotas.entity()), quotas.changes());
+        } else if (record instanceof QuotasSynced synced) {
+            // The source of a quota takes about as much as its value.
+            return 2
+                    * synced.quotas().stream()
+                            .mapToLong(change -> refusableGrowth(state, change))
+                            .sum();
         } else if (record instanceof BrokerConfigChanged broker) {
             return growth(broker.broker(), state.brokerConfigs().get(broker.broker()), broker.changes());
         } else if (record instanceof GroupConfigChanged group) {

@@ -258,8 +258,7 @@ abstract class ReconciledGroups<
     }
 
     static GroupRefusal unknown(String memberId) {
-        return new GroupRefusal(
-                Errors.UNKNOWN_MEMBER_ID, "The group has no member " + Printable.of(memberId) + ".");
+        return new GroupRefusal(Errors.UNKNOWN_MEMBER_ID, "The group has no member " + Printable.of(memberId) + ".");
     }
 
     static void checkInstance(Seat<?, ?> seat, String memberId, String instanceId) {

@@ -37,6 +37,7 @@ import io.kagami.mirror.ports.LocalCluster.TopicDelta;
 import io.kagami.mirror.ports.LocalConfigs;
 import io.kagami.mirror.ports.LocalGroupConfigs;
 import io.kagami.mirror.ports.LocalOperations;
+import io.kagami.mirror.ports.LocalQuotas;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.MirrorError;
 import java.util.ArrayList;
@@ -62,6 +63,7 @@ public final class ClusterMetadataPort implements LocalCluster {
     private final Leadership leadership;
     private final LocalConfigs topicConfigs;
     private final LocalAcls acls;
+    private final LocalQuotas quotas;
     private final LocalGroupConfigs groupConfigs;
     private final Supplier<FullDisks> fullDisks;
 
@@ -81,12 +83,14 @@ public final class ClusterMetadataPort implements LocalCluster {
             Supplier<Map<String, String>> topicDefaults,
             int replicationFactor,
             LocalAcls acls,
+            LocalQuotas quotas,
             ConfigContext configs) {
         this.cluster = cluster;
         this.replicationFactor = replicationFactor;
         this.leadership = new ClusterLeadership(cluster);
         this.topicConfigs = new TopicConfigsPort(cluster, topicDefaults, partitions.cleaning());
         this.acls = acls;
+        this.quotas = quotas;
         this.groupConfigs = new GroupConfigsPort(cluster, new GroupConfigs(cluster, configs));
         this.fullDisks = partitions::fullDisks;
     }
@@ -361,6 +365,11 @@ public final class ClusterMetadataPort implements LocalCluster {
     @Override
     public LocalAcls acls() {
         return acls;
+    }
+
+    @Override
+    public LocalQuotas quotas() {
+        return quotas;
     }
 
     @Override

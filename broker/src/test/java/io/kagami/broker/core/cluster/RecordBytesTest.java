@@ -197,6 +197,8 @@ class RecordBytesTest {
                 "seed"));
         add(".user", new SecurityChange.QuotasChanged(new QuotaEntity("u", null), CONFIGS));
         add(".client", new SecurityChange.QuotasChanged(new QuotaEntity(null, "c"), REMOVAL));
+        add(new SecurityChange.QuotasSynced(
+                "s", List.of(new SecurityChange.QuotasChanged(new QuotaEntity("u", null), CONFIGS))));
     }
 
     private static Acl acl(String topic) {

@@ -7,6 +7,7 @@ import io.kagami.broker.core.cluster.MirrorRecord.MirrorDeleted;
 import io.kagami.broker.core.cluster.SecurityChange.AclsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.CredentialsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.QuotasChanged;
+import io.kagami.broker.core.cluster.SecurityChange.QuotasSynced;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclResource;
 import java.nio.ByteBuffer;
@@ -66,6 +67,28 @@ class SecurityStateTest {
         }
         assertThat(state.security().acls().owners(ACL))
                 .isEqualTo(owners.isEmpty() ? Set.of() : Set.of(owners.replace("manual", AclTable.MANUAL)));
+    }
+
+    @Test
+    void aSyncedQuotaReplacesOnlyThatOfItsOwnSource() {
+        QuotaEntity entity = new QuotaEntity("u", null);
+        state = TestCluster.of(1).state();
+        for (String name : List.of("a", "b")) {
+            apply(
+                    new MirrorCreated(name, Map.of("bootstrap.servers", name + ":1")),
+                    new MirrorRecord.SourcePinned(name, name));
+        }
+        apply(
+                new QuotasSynced("a", List.of(new QuotasChanged(entity, Map.of("own", "1", "local", "1")))),
+                new QuotasChanged(entity, Map.of("local", "2")),
+                new QuotasSynced("a", List.of(new QuotasChanged(entity, Map.of("local", "3")))),
+                new QuotasSynced("a", List.of(new QuotasChanged(entity, Map.of("own", "4")))),
+                new QuotasSynced("b", List.of(new QuotasChanged(entity, Map.of("own", "5")))),
+                new MirrorDeleted("a"),
+                new QuotasSynced("a", List.of(new QuotasChanged(entity, Map.of("own", "6")))));
+
+        assertThat(state.security().quotas()).isEqualTo(Map.of(entity, Map.of("own", "4", "local", "2")));
+        assertThat(state.security().quotaSources(entity)).isEqualTo(Map.of("own", "a"));
     }
 
     @Test

@@ -195,20 +195,24 @@ class ShareDeliveryTest {
         });
     }
 
-@Test
-void aNewConnectionLocksNoRecordWhileTheQuotaIsInDebt() {
-simulate(() -> {
-applications.admin.setDefaultQuota("consumer_byte_rate", 1_000);
-IntStream.range(0, 2).forEach(i -> applications.records.produce(QUEUE, null, MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[20_000]))));
-assertThat(offsets(new ShareMember(newClient(), "q", "c"))).containsExactly(0L);
+    @Test
+    void aNewConnectionLocksNoRecordWhileTheQuotaIsInDebt() {
+        simulate(() -> {
+            applications.admin.setDefaultQuota("consumer_byte_rate", 1_000);
+            IntStream.range(0, 2)
+                    .forEach(i -> applications.records.produce(
+                            QUEUE,
+                            null,
+                            MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[20_000]))));
+            assertThat(offsets(new ShareMember(newClient(), "q", "c"))).containsExactly(0L);
 
-ShareMember second = remoteMember(newClient());
-assertThat(offsets(second)).isEmpty();
+            ShareMember second = remoteMember(newClient());
+            assertThat(offsets(second)).isEmpty();
 
-world.run(20_000);
-assertThat(offsets(second)).containsExactly(1L);
-});
-}
+            world.run(20_000);
+            assertThat(offsets(second)).containsExactly(1L);
+        });
+    }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})

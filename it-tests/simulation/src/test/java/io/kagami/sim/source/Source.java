@@ -50,6 +50,7 @@ public final class Source {
     /** Null unless the cluster also accepts writes. */
     Target target;
 
+    public final SourceQuotas clientQuotas = new SourceQuotas();
     public final Environment env;
     public final Map<Integer, SourceBroker> nodes = new TreeMap<>();
     private final World world;

@@ -15,6 +15,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
+import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
@@ -64,6 +65,8 @@ record SourceApis(Source source, int self) {
             return configs(configs);
         } else if (request instanceof DescribeLogDirsRequestData) {
             return new DescribeLogDirsResponseData();
+        } else if (request instanceof DescribeClientQuotasRequestData) {
+            return source.clientQuotas.describe();
         } else if (request instanceof DescribeAclsRequestData) {
             return source.acls;
         } else if (request instanceof DescribeUserScramCredentialsRequestData) {
@@ -89,6 +92,7 @@ record SourceApis(Source source, int self) {
                 ApiKeys.DESCRIBE_CONFIGS, 4,
                 ApiKeys.DESCRIBE_ACLS, 3));
         versions.put(ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS, 0);
+        versions.put(ApiKeys.DESCRIBE_CLIENT_QUOTAS, 1);
         versions.putAll(source.versionsMax);
         versions.values().removeIf(version -> version < 0);
         ApiVersionsResponseData body = new ApiVersionsResponseData().setFinalizedFeaturesEpoch(0);

@@ -48,6 +48,8 @@ public enum Invariant {
     NO_UNASKED_TRUNCATION,
     /** A synced offset lies within the log, and falls only for a reason. */
     SYNCED_OFFSETS,
+    /** Quotas follow the source's, except for local ones and fences, and do not change while a topic is stopped. */
+    SYNCED_QUOTAS,
     /** Mirror states change as specified, and batches are appended only in MIRRORING. */
     MIRROR_STATES,
     /** A lag of 0 was true at its stated time. */

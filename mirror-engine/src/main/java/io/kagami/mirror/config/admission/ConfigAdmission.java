@@ -48,6 +48,8 @@ public final class ConfigAdmission {
             Feature.FAILOVER_OPTIONS,
             MirrorKey.LOGINS_EXCLUDE,
             Feature.LOGIN_CHECK,
+            MirrorKey.QUOTAS_SYNC,
+            Feature.QUOTA_SYNC,
             MirrorKey.FAILOVER_MODE,
             Feature.STORED_FAILOVER,
             MirrorKey.FAILOVER_GAP,
@@ -181,6 +183,20 @@ public final class ConfigAdmission {
      */
     public boolean affectsAclSync(MirrorSpec mirror, Map<String, String> requested) {
         return connectionChanges.affectAclSync(mirror, requested);
+    }
+
+    /** As {@link #affectsAclSync}, for quotas. */
+    public boolean affectsQuotaSync(MirrorSpec mirror, Map<String, String> requested) {
+        boolean syncs = syncsQuotas(mirror.configs());
+        return syncs != syncsQuotas(merged(mirror.configs(), requested))
+                || (syncs && connectionChanges.changeSource(mirror, requested));
+    }
+
+    /** Parses no other key, so it is cheap for any request. */
+    public static boolean syncsQuotas(Map<String, String> configs) {
+        String key = MirrorKey.QUOTAS_SYNC.key();
+        return configs.get(key) != null
+                && MirrorConfig.read(Map.of(key, configs.get(key))).syncs().quotas();
     }
 
     private static Map<String, String> merged(Map<String, String> unchanged, Map<String, String> values) {

@@ -94,12 +94,17 @@ final class ConnectionChanges {
         if (ACL_FILTERS.stream().anyMatch(key -> changesText(key, stored, requested))) {
             return true;
         }
+        return MirrorConfig.read(stored).syncs().syncsAcls() && changeSource(mirror, requested);
+    }
+
+    /** Whether the request changes the expected cluster, the connection or the principal. May read the key file. */
+    boolean changeSource(MirrorSpec mirror, Map<String, String> requested) {
+        Map<String, String> stored = mirror.configs();
         boolean changesExpectedCluster =
                 mirror.sourceClusterId() == null && changesText(MirrorKey.SOURCE_CLUSTER_ID, stored, requested);
-        return MirrorConfig.read(stored).syncs().syncsAcls()
-                && (changesExpectedCluster
-                        || changesPrincipal(mirror.name(), stored, requested)
-                        || !keys(mirror.name(), stored, requested).isEmpty());
+        return changesExpectedCluster
+                || changesPrincipal(mirror.name(), stored, requested)
+                || !keys(mirror.name(), stored, requested).isEmpty();
     }
 
     private static boolean changesText(MirrorKey key, Map<String, String> stored, Map<String, String> requested) {
@@ -112,14 +117,16 @@ final class ConnectionChanges {
     }
 
     /**
-     * Extends a change of one address, security key or ACL filter to all of them, with the stored values that it was checked against. Two nodes can
+     * Extends a change of one address, security key, ACL filter or quotas.sync to all of them, with the stored values that it was checked against. Two nodes can
      * admit changes at the same time; the later one then replaces the earlier, so that one's secrets never meet the other's address.
      *
      * @param changes as they are stored, with secrets encrypted
      */
     static Map<String, String> asUnit(Map<String, String> stored, Map<String, String> changes) {
         Set<String> unit = new HashSet<>(SecurityKeys.names());
-        Stream.concat(Stream.of(SERVERS), ACL_FILTERS.stream().map(MirrorKey::key))
+        Stream.concat(
+                        Stream.of(SERVERS, MirrorKey.QUOTAS_SYNC.key()),
+                        ACL_FILTERS.stream().map(MirrorKey::key))
                 .forEach(unit::add);
         if (stored.isEmpty() || Collections.disjoint(unit, changes.keySet())) {
             return changes;

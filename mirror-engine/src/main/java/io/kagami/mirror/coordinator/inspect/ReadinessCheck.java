@@ -162,7 +162,8 @@ public final class ReadinessCheck {
         Upstream.read(mirror, source, described -> {
             upstream = described;
             sourceProblem = null;
-            List<Consumer<Runnable>> steps = List.of(this::compareStopped, this::awaitFirstOffsets, this::countLosses);
+            List<Consumer<Runnable>> steps =
+                    List.of(this::compareStopped, this::awaitFirstOffsets, this::compareQuotas, this::countLosses);
             Windows.run(steps, steps.size(), Consumer::accept, this::readDestination);
         });
     }
@@ -185,6 +186,13 @@ public final class ReadinessCheck {
         } else {
             syncs.afterGroupRound(then);
         }
+    }
+
+    private void compareQuotas(Runnable then) {
+        syncs.quotas().check(found -> {
+            findings.addAll(found);
+            then.run();
+        });
     }
 
     private List<String> withoutOffsets() {

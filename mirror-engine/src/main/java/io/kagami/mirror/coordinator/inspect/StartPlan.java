@@ -1,6 +1,5 @@
 package io.kagami.mirror.coordinator.inspect;
 
-import io.kagami.protocol.Printable;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.config.MirrorConfig;
@@ -27,12 +26,14 @@ import io.kagami.mirror.status.Findings;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.mirror.sync.acls.AclGate;
 import io.kagami.mirror.sync.acls.AclPreview;
+import io.kagami.mirror.sync.quotas.QuotaSync;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.PlannedTopic;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
@@ -269,7 +270,7 @@ public final class StartPlan {
         recommendFailover(
                 inspected.standaloneGroups(),
                 started,
-                () -> checkAclSync(
+                () -> checkAclsAndQuotas(
                         started,
                         () -> recommendCut(
                                 started,
@@ -304,7 +305,8 @@ public final class StartPlan {
                         Severity.WARNING,
                         FindingKind.MIRROR_CONFIG,
                         null,
-                        StatusCode.OFFSET_GAP_RECOMMENDED.of(Texts.some(readers.stream().map(Printable::of).toList())));
+                        StatusCode.OFFSET_GAP_RECOMMENDED.of(
+                                Texts.some(readers.stream().map(Printable::of).toList())));
             }
             then.run();
         };
@@ -375,11 +377,13 @@ public final class StartPlan {
         findings.addAll(withoutSpare.as(Severity.WARNING, FindingKind.REPLICAS));
     }
 
-    private void checkAclSync(List<String> started, Runnable then) {
-        new AclPreview(mirror, source, started).run(found -> {
-            findings.addAll(found);
-            then.run();
-        });
+    private void checkAclsAndQuotas(List<String> started, Runnable then) {
+        new AclPreview(mirror, source, started)
+                .run(found -> QuotaSync.preview(mirror, source, ofQuotas -> {
+                    findings.addAll(found);
+                    findings.addAll(ofQuotas);
+                    then.run();
+                }));
     }
 
     private void respond(SourceSizes.Sizes sizes) {

@@ -59,8 +59,8 @@ public final class TopicResults {
         return items.isEmpty() ? List.of() : List.of(code.of(Texts.named(items, Printable::of)));
     }
 
-/** Like {@link #naming}, for phrases whose names are already printable. */
-public static List<Notice> listing(StatusCode code, List<String> phrases) {
-return phrases.isEmpty() ? List.of() : List.of(code.of(Texts.named(phrases, phrase -> phrase)));
-}
+    /** Like {@link #naming}, for phrases whose names are already printable. */
+    public static List<Notice> listing(StatusCode code, List<String> phrases) {
+        return phrases.isEmpty() ? List.of() : List.of(code.of(Texts.named(phrases, phrase -> phrase)));
+    }
 }

@@ -255,7 +255,8 @@ public final class GroupConfigSync {
     }
 
     private static String describe(String group, String key, String destination, String source) {
-        return Printable.of(group) + " (" + key + "=" + Printable.of(String.valueOf(destination)) + ", source " + Printable.of(source) + ")";
+        return Printable.of(group) + " (" + key + "=" + Printable.of(String.valueOf(destination)) + ", source "
+                + Printable.of(source) + ")";
     }
 
     private static List<Notice> notice(StatusCode code, List<String> groups) {

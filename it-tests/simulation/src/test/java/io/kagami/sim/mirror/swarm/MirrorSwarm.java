@@ -54,6 +54,7 @@ final class MirrorSwarm {
     private final MirrorWorld world;
     private final Mix mix;
     private final Failover failover;
+    private final QuotaEvents quotas;
     private boolean faultsRun;
     /** The node that stays broken, or null. */
     private Node broken;
@@ -68,6 +69,7 @@ final class MirrorSwarm {
         this.commands = new Commands(world, source, outcomes);
         this.faults = new Faults(simulated, mix.faults);
         this.failover = new Failover(this, world);
+        this.quotas = new QuotaEvents(world);
     }
 
     static long run(long seed, Consumer<Mix> adjustment) {
@@ -84,6 +86,7 @@ final class MirrorSwarm {
             }
             mix.racks = mix.nodes > 1 && seed % 3 != 0;
             mix.evictsSessions = seed % 4 != 0;
+            mix.syncsQuotas = seed % 2 != 0;
             adjustment.accept(mix);
             world.describe(mix.toString());
             new MirrorSwarm(world, mix, outcomes).run();
@@ -93,6 +96,9 @@ final class MirrorSwarm {
     private void run() {
         world.configs.putAll(mix.mirrorConfigs());
         world.startMirror();
+        if (mix.syncsQuotas) {
+            quotas.begin();
+        }
         if (mix.rewinds) {
             world.allowTruncation("t0");
             world.allowTruncation("t1");
@@ -205,6 +211,9 @@ final class MirrorSwarm {
     private void happen(Event event) {
         world.world.note("EVENT", event.name());
         event.action.accept(this);
+        if (mix.syncsQuotas) {
+            quotas.change();
+        }
         world.auditor.audit();
     }
 
@@ -214,6 +223,7 @@ final class MirrorSwarm {
 
     private void catchUpAndDrain() {
         catchUp();
+        quotas.awaitEqual();
         breakIfSurvivable();
         world.source.topics.values().forEach(topic -> topic.partitions.forEach(world.source::produce));
         awaitEqual(() -> {});

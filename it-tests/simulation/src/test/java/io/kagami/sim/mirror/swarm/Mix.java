@@ -52,6 +52,7 @@ final class Mix {
     boolean racks;
 
     boolean evictsSessions;
+    boolean syncsQuotas;
     int fetchVersion;
     double lies;
     double flips;
@@ -131,6 +132,7 @@ final class Mix {
         haltsAtGaps = false;
         racks = false;
         evictsSessions = true;
+        syncsQuotas = false;
         fetchVersion = 17;
         lies = 0;
         flips = 0;
@@ -173,6 +175,9 @@ final class Mix {
         Map<String, String> configs = new TreeMap<>(Map.of("groups.sync.interval.ms", "1000"));
         if (quarantine) {
             configs.put("bad.batch.policy", "quarantine");
+        }
+        if (syncsQuotas) {
+            configs.put("quotas.sync", "true");
         }
         if (haltsAtGaps) {
             configs.put("retention.gap.policy", "halt");
