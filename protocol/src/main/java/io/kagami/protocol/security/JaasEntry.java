@@ -100,10 +100,9 @@ final class JaasEntry {
                         .toList()
                 : List.of(module());
         if (!unread.isEmpty()) {
-            throw new SecurityFault(
-                    KEY + " has " + Printable.list(unread, name -> Printable.of(Printable.shorten(name)), 20)
-                            + ", which Kagami itself does not enforce; name the plug-in that does in " + handlerKey
-                            + ", or remove what you can do without");
+            throw new SecurityFault(KEY + " has " + Printable.list(unread, Printable::of, 20)
+                    + ", which Kagami itself does not enforce; name the plug-in that does in " + handlerKey
+                    + ", or remove what you can do without");
         }
     }
 

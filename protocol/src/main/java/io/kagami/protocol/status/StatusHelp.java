@@ -65,6 +65,12 @@ public final class StatusHelp {
 
             case STALL_ALIGNMENT -> "Read the partition's errorMessage in `kagami mirrors describe NAME --json`.";
             case STALL_NOT_FETCHING -> "Check the partition's leader on the source, and the mirror's ACLs there.";
+            case QUOTAS_FROZEN ->
+                "A quota that stops writers on the source must not follow them. The sync resumes once no topic of that source is draining, forwarded, stopped, pushed or being copied back.";
+            case QUOTA_FENCES ->
+                "The sync withholds a byte rate below 1,024, a request_percentage below 1, and a hundredth or less of the current value.";
+            case QUOTAS_PER_BROKER ->
+                "The percentage holds for a client that uses all brokers. A client can also save up only one second of its quota, where Kafka allows about ten. The sync keeps a value that you set.";
             case STALL_THROTTLED, SOURCE_QUOTA ->
                 "Check the source's quota for the client ID kagami-mirror-NAME, and the configs throttle.rate and"
                         + " mirror.replication.throttled.rate. A quota must allow a whole batch within its window.";

@@ -7,28 +7,29 @@ import java.util.Optional;
 
 /** The ACLs, SCRAM credentials and client quotas in the metadata log. Immutable. */
 public final class SecurityState {
-    public static final SecurityState EMPTY =
-            new SecurityState(AclTable.EMPTY, UserImports.EMPTY, ChunkedMap.empty(), "", ChunkedMap.empty(), ChunkedMap.empty());
+    public static final SecurityState EMPTY = new SecurityState(
+            AclTable.EMPTY, UserImports.EMPTY, ChunkedMap.empty(), "", ChunkedMap.empty(), ChunkedMap.empty());
 
     private final AclTable acls;
     private final UserImports imports;
     private final ChunkedMap<String, Map<String, String>> credentials;
     private final String decoySeed;
     private final ChunkedMap<QuotaEntity, Map<String, String>> quotas;
-private final ChunkedMap<QuotaEntity, Map<String, String>> quotaSources;
+    private final ChunkedMap<QuotaEntity, Map<String, String>> quotaSources;
 
     private SecurityState(
             AclTable acls,
             UserImports imports,
             ChunkedMap<String, Map<String, String>> credentials,
             String decoySeed,
-            ChunkedMap<QuotaEntity, Map<String, String>> quotas, ChunkedMap<QuotaEntity, Map<String, String>> quotaSources) {
+            ChunkedMap<QuotaEntity, Map<String, String>> quotas,
+            ChunkedMap<QuotaEntity, Map<String, String>> quotaSources) {
         this.acls = acls;
         this.imports = imports;
         this.credentials = credentials;
         this.decoySeed = decoySeed;
         this.quotas = quotas;
-this.quotaSources = quotaSources;
+        this.quotaSources = quotaSources;
     }
 
     public AclTable acls() {
@@ -73,15 +74,16 @@ this.quotaSources = quotaSources;
     }
 
     /** By key, the ID of the cluster from which each of the entity's synced quotas comes. */
-public Map<String, String> quotaSources(QuotaEntity entity) {
-return quotaSources.getOrDefault(entity, Map.of());
-}
+    public Map<String, String> quotaSources(QuotaEntity entity) {
+        return quotaSources.getOrDefault(entity, Map.of());
+    }
 
-long heapBytes() {
+    long heapBytes() {
         return acls.heapBytes()
                 + imports.heapBytes()
                 + credentials.weight(SettingsSize::of)
-                + quotas.weight(SettingsSize::ofQuotas) + quotaSources.weight(SettingsSize::ofQuotas);
+                + quotas.weight(SettingsSize::ofQuotas)
+                + quotaSources.weight(SettingsSize::ofQuotas);
     }
 
     SecurityState with(AclTable table) {
@@ -101,10 +103,16 @@ long heapBytes() {
     }
 
     /** @param source null for a local change */
-SecurityState withQuotas(QuotaEntity entity, Map<String, String> changes, String source) {
-Map<String, String> sources = new HashMap<>();
-changes.forEach((key, value) -> sources.put(key, value == null ? null : source));
-        return new SecurityState(acls, imports, credentials, decoySeed, changed(quotas, entity, changes), changed(quotaSources, entity, sources));
+    SecurityState withQuotas(QuotaEntity entity, Map<String, String> changes, String source) {
+        Map<String, String> sources = new HashMap<>();
+        changes.forEach((key, value) -> sources.put(key, value == null ? null : source));
+        return new SecurityState(
+                acls,
+                imports,
+                credentials,
+                decoySeed,
+                changed(quotas, entity, changes),
+                changed(quotaSources, entity, sources));
     }
 
     private static <K> ChunkedMap<K, Map<String, String>> changed(
