@@ -358,6 +358,15 @@ groups:
           summary: "{{ $value }} logs of {{ $labels.instance }} cannot be compacted, and keep growing."
           remedy: "Read the cause after 'Log cannot be compacted' in the server log. The cleaner retries by itself."
 
+      - alert: KagamiUserImportStale
+        expr: min by (job, source) (kagami_user_import_age_seconds) > 86400 and on (job) sum by (job) (kagami_mirror_partitions{state="MIRRORING"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The SCRAM users from {{ $labels.source }} are more than a day old, and topics are still being mirrored."
+          remedy: "Repair the scheduled job that exports and imports the users. A password that has changed since then would fail after a failover."
+
       - alert: KagamiListenerCertificateExpiring
         expr: kagami_listener_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 5m

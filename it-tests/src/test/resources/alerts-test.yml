@@ -17,6 +17,7 @@ tests:
       - {series: 'kagami_mirror_stalled_partitions{job="kagami", mirror="m", reason="failed"}', values: 0 0 1x20}
       - {series: 'kagami_mirror_sync_age_seconds{job="kagami", mirror="m", sync="groups"}', values: 0 0 601x20}
       - {series: 'kagami_mirror_retention_gaps_total{job="kagami", mirror="m"}', values: 0 0 1x20}
+      - {series: 'kagami_user_import_age_seconds{job="kagami", source="s"}', values: 0 0 86401x20}
       - {series: 'up{job="kagami"}', values: 1 1 0x20}
       - {series: 'kagami_active_controller{job="kagami"}', values: 1 1 0x20}
       - {series: 'kagami_raft_unavailable_voters{job="kagami"}', values: 0 0 1x20}
@@ -65,6 +66,7 @@ tests:
           - {labels: '{alertname="KagamiMirrorStalled"}', value: 1}
           - {labels: '{alertname="KagamiVoterUnavailable"}', value: 1}
           - {labels: '{alertname="KagamiMirrorSyncStale"}', value: 1}
+          - {labels: '{alertname="KagamiUserImportStale"}', value: 1}
           - {labels: '{alertname="KagamiDiskSpaceLow"}', value: 1}
           - {labels: '{alertname="KagamiListenerCertificateExpiring"}', value: 1}
           - {labels: '{alertname="KagamiMirrorCertificateExpiring"}', value: 1}

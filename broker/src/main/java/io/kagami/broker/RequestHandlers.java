@@ -21,6 +21,7 @@ import io.kagami.broker.api.mirrors.HungDiskHandler;
 import io.kagami.broker.api.mirrors.VersionHandler;
 import io.kagami.broker.api.produce.ForwardedWrites;
 import io.kagami.broker.api.produce.ProduceHandler;
+import io.kagami.broker.api.security.ImportHandler;
 import io.kagami.broker.api.security.MirrorAudit;
 import io.kagami.broker.api.security.SecurityApis;
 import io.kagami.broker.api.share.ShareApis;
@@ -226,7 +227,14 @@ final class RequestHandlers {
                 HungDiskHandler.around(
                         config.nodeId(), id -> cluster.applied().brokers().isActive(id), storage.hungDisks()),
                 config.cluster().interBrokerListener(),
-                mirrors.handlers(admission, options.lazyTopics(), nodes, services.scrubs(), versions));
+                mirrors.handlers(admission, options.lazyTopics(), nodes, services.scrubs(), versions),
+                new ImportHandler(
+                        cluster,
+                        security.audit(),
+                        config.security(),
+                        security.givenUsers(),
+                        node.clocks().wall()));
+        exposition.addUserImports(cluster, node.clocks().wall());
         families.add(commands.handlers());
         families.add(MetadataApis.handlers(cluster, metadataOptions, this::isReadable, admission));
         // These stop before the parts above, so that waiting requests still get their responses.

@@ -404,6 +404,32 @@ public final class MirrorMessages {
             short errorCode, @Nullable String errorMessage, List<NodeScrub> nodes, List<MirrorFinding> losses)
             implements ResponseBody {}
 
+    /**
+     * @param replace the users that may be changed although they are local, reserved or from another source
+     * @param force whether to accept an input that is empty, stale or possibly truncated
+     */
+    public record ImportUsersRequest(
+            SourceUsers input, List<String> replace, boolean prune, boolean force, boolean dryRun) implements Body {}
+
+    public record ImportUsersResponse(short errorCode, @Nullable String errorMessage, List<ImportedUser> users)
+            implements ResponseBody {}
+
+    public record ImportedUser(String name, Outcome outcome) {
+        public enum Outcome {
+            CREATED,
+            UPDATED,
+            DELETED,
+            UNCHANGED,
+            /** The input lacks it, and it was not pruned. */
+            LEFT_OVER,
+            SKIPPED_LOCAL,
+            /** A super user, or a user in the node's configuration. */
+            SKIPPED_RESERVED,
+            SKIPPED_OTHER_SOURCE,
+            UNKNOWN
+        }
+    }
+
     /** @param forwarded whether a broker has sent it to a controller-only node, which then responds only for itself */
     public record NodeVersionsRequest(boolean forwarded) implements Body {}
 

@@ -14,6 +14,8 @@ import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsResponse;
+import io.kagami.protocol.MirrorMessages.ImportUsersRequest;
+import io.kagami.protocol.MirrorMessages.ImportUsersResponse;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -83,7 +85,8 @@ public enum PrivateApi {
     START_SCRUB(10029, 0, ScrubRequest.class, ScrubResponse.class),
     DESCRIBE_SCRUB(10030, 0, ScrubRequest.class, ScrubResponse.class),
     DESCRIBE_NODE_VERSIONS(10031, 0, NodeVersionsRequest.class, NodeVersionsResponse.class),
-    SALVAGE_MIRROR_TOPICS(10032, 0, MirrorTopicsRequest.class, MirrorResponse.class);
+    SALVAGE_MIRROR_TOPICS(10032, 0, MirrorTopicsRequest.class, MirrorResponse.class),
+    IMPORT_USERS(10033, 0, ImportUsersRequest.class, ImportUsersResponse.class);
 
     private static final PrivateApi[] VALUES = values();
 

@@ -20,6 +20,7 @@ import io.kagami.log.disk.FileReason;
 import io.kagami.log.segment.FileNames;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.kraft.KafkaMetadataReader;
 import io.kagami.protocol.platform.Platform;
 import java.io.IOException;
 import java.nio.file.AtomicMoveNotSupportedException;

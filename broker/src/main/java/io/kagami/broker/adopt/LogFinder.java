@@ -10,6 +10,7 @@ import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.disk.FileReason;
 import io.kagami.log.segment.FileNames;
+import io.kagami.protocol.kraft.KafkaMetadataReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -1,9 +1,12 @@
 package io.kagami.broker.adopt;
 
 import io.kagami.broker.cluster.ClusterReader;
+import io.kagami.broker.core.adopt.KafkaMetadata;
 import io.kagami.broker.core.adopt.SourceCatalog;
 import io.kagami.broker.core.adopt.SourceLog;
 import io.kagami.log.OffsetTable;
+import io.kagami.protocol.kraft.KafkaMetadataReader;
+import io.kagami.protocol.kraft.KafkaRecords;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Files;
@@ -100,10 +103,14 @@ final class SourceReader {
             node = node == NODE_UNKNOWN ? owner : node;
             logs.addAll(new LogFinder(directory, owner, clean()).find());
         }
-        KafkaMetadataReader.Read read = KafkaMetadataReader.read(metadataLog, clean());
+        KafkaMetadata replayed = new KafkaMetadata();
+        KafkaMetadataReader.Read read;
         SourceCatalog catalog;
         try {
-            catalog = read.metadata().catalog(cluster, node);
+            read = KafkaMetadataReader.read(metadataLog, clean(), value -> replayed.replay(KafkaRecords.decode(value)));
+            catalog = replayed.catalog(cluster, node);
+        } catch (KafkaMetadataReader.Unreadable e) {
+            throw new AdoptionFailed(e.getMessage(), e);
         } catch (IllegalArgumentException e) {
             throw new AdoptionFailed("the metadata log " + metadataLog + " is inconsistent: " + e.getMessage(), e);
         }

@@ -7,10 +7,12 @@ import io.kagami.broker.core.cluster.SecurityChange.AclsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.CredentialsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.QuotasChanged;
 import io.kagami.broker.core.cluster.SecurityChange.QuotasSynced;
+import io.kagami.broker.core.cluster.SecurityChange.UsersImported;
 import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.broker.core.security.AclBatches;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.security.ScramCredentials;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -64,6 +66,25 @@ public final class SecurityWriter {
 
     private static List<Map<String, Map<String, String>>> details(Stream<Acl> acls) {
         return acls.map(acl -> Map.of("acl", acl.fields())).toList();
+    }
+
+    public CompletionStage<Void> importUsers(AuditLog.Actor actor, UsersImported part) {
+        return cluster.alterSecurity(part).thenCompose(before -> {
+            List<Map<String, String>> set = new ArrayList<>();
+            List<Map<String, String>> deleted = new ArrayList<>();
+            for (UsersImported.User user : part.users()) {
+                user.changes().forEach((mechanism, credential) -> (credential == null ? deleted : set)
+                        .add(Map.of(
+                                "user",
+                                user.name(),
+                                "mechanism",
+                                mechanism,
+                                "source",
+                                part.source().name())));
+            }
+            return audit.recordAll("credential.set", actor, set)
+                    .runAfterBoth(audit.recordAll("credential.deleted", actor, deleted), () -> {});
+        });
     }
 
     /** A null credential deletes the user's credential for the mechanism. */

@@ -26,6 +26,7 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -39,6 +40,7 @@ public final class BrokerSecurity implements AutoCloseable {
     private final AuthLoop workers;
     private final AuditLoop auditWriter;
     private final AuditLog audit;
+    private final Set<String> givenUsers;
     private final Counter denials;
     private final LoginContext context;
     private final Optional<ListenerSecurityConfig> controller;
@@ -63,6 +65,7 @@ public final class BrokerSecurity implements AutoCloseable {
         this.workers = new AuthLoop(plugins, pluginConfig.threads());
         this.authorizer = config.authorizer();
         this.state = state;
+        this.givenUsers = scramUsers.keySet();
         this.credentials = new ScramUsers(state, scramUsers);
         this.auditWriter = new AuditLoop(config.auditLog());
         this.audit = new AuditLog(auditWriter, clock);
@@ -96,6 +99,11 @@ public final class BrokerSecurity implements AutoCloseable {
             throw new ConfigFault(
                     "audit.log.file: " + file + " cannot be written; name a file in an existing, writable directory");
         }
+    }
+
+    /** The SCRAM users that the node was started with. */
+    public Set<String> givenUsers() {
+        return givenUsers;
     }
 
     public AuditLog audit() {

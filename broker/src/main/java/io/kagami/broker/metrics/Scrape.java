@@ -5,6 +5,7 @@ import io.kagami.broker.check.NodeCapacity;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.MetricsConfig;
 import io.kagami.broker.coordinator.GroupCoordinator;
+import io.kagami.broker.core.cluster.UserSource;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.repair.Repairs;
 import io.kagami.broker.rpc.NodeCalls;
@@ -21,6 +22,7 @@ import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -80,6 +82,18 @@ public final class Scrape implements AutoCloseable {
             Supplier<Map<String, CertificateExpiry>> listeners, Cluster cluster, MirrorCredentials credentials) {
         collectors.add(
                 new CertificateMeters(listeners, () -> cluster.image().mirrors().values(), credentials)::collect);
+    }
+
+    public void addUserImports(Cluster cluster, InstantSource clock) {
+        collectors.add(samples -> {
+            for (UserSource source : cluster.image().security().imports().activeSources()) {
+                samples.add(
+                        "kagami_user_import_age_seconds",
+                        Math.max(0, clock.millis() - source.asOfMs()) / 1000.0,
+                        "source",
+                        source.name());
+            }
+        });
     }
 
     /** Waits for disks, partition loops and other nodes, each for a bounded time. It must not run on an event loop. */

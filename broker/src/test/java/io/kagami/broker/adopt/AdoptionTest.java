@@ -12,6 +12,8 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.log.LogName;
 import io.kagami.log.OffsetTable;
 import io.kagami.log.disk.FileDisk;
+import io.kagami.protocol.kraft.KafkaMetadataReader;
+import io.kagami.protocol.kraft.KafkaRecords;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import java.io.ByteArrayOutputStream;
@@ -89,8 +91,8 @@ class AdoptionTest {
     }
 
     private String topicId() {
-        KafkaMetadata metadata =
-                KafkaMetadataReader.read(source.resolve(METADATA), true).metadata();
+        KafkaMetadata metadata = new KafkaMetadata();
+        KafkaMetadataReader.read(source.resolve(METADATA), true, value -> metadata.replay(KafkaRecords.decode(value)));
         return metadata.catalog("c", 1).topics().get("t").id().toString();
     }
 

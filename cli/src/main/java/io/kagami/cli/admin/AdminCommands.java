@@ -44,11 +44,13 @@ public final class AdminCommands {
                         new UsersCommand(),
                         new UsersCommand.Listing(screen, clusters),
                         new UsersCommand.Create(screen, clusters),
-                        new UsersCommand.Delete(screen, clusters)));
+                        new UsersCommand.Delete(screen, clusters),
+                        new ImportUsersCommand(screen, clusters),
+                        new ExportUsersCommand(screen)));
     }
 
     /** Picocli inspects a subcommand when it is added, which delays the start. So only those that the arguments can reach are added. */
-    private static CommandLine tree(List<String> arguments, Object command, AdminCommand... subcommands) {
+    private static CommandLine tree(List<String> arguments, Object command, Object... subcommands) {
         CommandLine line = new CommandLine(command);
         if (arguments.isEmpty()
                 || arguments.contains(line.getCommandName())

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -28,7 +29,7 @@ import picocli.CommandLine.Spec;
         name = "users",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND",
-        description = "List, create and delete SCRAM users.",
+        description = "List, create, delete and import SCRAM users.",
         footer = {"  kagami users list", "  kagami users create app"})
 final class UsersCommand implements Runnable {
     private enum Mechanism {
@@ -46,7 +47,7 @@ final class UsersCommand implements Runnable {
 
     @Override
     public void run() {
-        throw new ParameterException(spec.commandLine(), "Missing command: list, create or delete.");
+        throw new ParameterException(spec.commandLine(), "Missing command: list, create, delete, import or export.");
     }
 
     /** The mechanisms of each user. */
@@ -54,7 +55,7 @@ final class UsersCommand implements Runnable {
         return new TreeMap<>(wire.value(wire.callAny(SecurityCalls.scramUsers()), "Cannot list the users"));
     }
 
-    private static Map<String, Object> jsonOf(String user, List<String> mechanisms) {
+    static Map<String, Object> jsonOf(String user, List<String> mechanisms) {
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("user", user);
         map.put("mechanisms", mechanisms);
@@ -100,8 +101,12 @@ final class UsersCommand implements Runnable {
         @Parameters(paramLabel = "NAME", description = "User name, without the prefix User:.")
         private String user;
 
-        @Option(names = "--mechanism", paramLabel = "NAME", description = "SCRAM-SHA-512 (default) or SCRAM-SHA-256.")
-        private Mechanism mechanism = Mechanism.SCRAM_SHA_512;
+        @Option(
+                names = "--mechanism",
+                paramLabel = "NAME",
+                description =
+                        "Only SCRAM-SHA-256 or SCRAM-SHA-512 (default: the user's mechanisms, or SCRAM-SHA-512 for a new user).")
+        private Mechanism mechanism;
 
         @Option(
                 names = "--password-file",
@@ -122,24 +127,39 @@ final class UsersCommand implements Runnable {
                     passwordFile != null || screen.keyboard() != null,
                     "--password-file is required without a terminal");
             try (Wire wire = connection.connect(clusters)) {
-                boolean exists = users(wire).getOrDefault(user, List.of()).contains(mechanism.toString());
+                List<String> existing = users(wire).getOrDefault(user, List.of());
                 String password = passwordFile == null
-                        ? askPassword(exists)
+                        ? askPassword(!existing.isEmpty())
                         : TextFile.read(passwordFile).lines().findFirst().orElse("");
                 if (password.isEmpty()) {
                     throw new Refused("The password is empty. Nothing was changed.");
                 }
-                wire.value(
-                        wire.callAny(SecurityCalls.upsertScramCredential(user, mechanism.toString(), password)),
-                        "Cannot create user " + Printable.of(user));
-                screen.out()
-                        .println(
-                                json
-                                        ? Json.write(jsonOf(user, List.of(mechanism.toString())))
-                                        : (exists ? "Replaced" : "Created") + " the " + mechanism + " credential of "
-                                                + Printable.of(user) + ".");
+                store(wire, existing, password);
             }
             return Shell.DONE;
+        }
+
+        private void store(Wire wire, List<String> existing, String password) {
+            List<String> mechanisms = mechanism == null && !existing.isEmpty()
+                    ? existing
+                    : List.of(Objects.requireNonNullElse(mechanism, Mechanism.SCRAM_SHA_512)
+                            .toString());
+            for (String name : mechanisms) {
+                wire.value(
+                        wire.callAny(SecurityCalls.upsertScramCredential(user, name, password)),
+                        "Cannot store the " + name + " credential of " + Printable.of(user));
+                if (!json) {
+                    screen.out()
+                            .println((existing.contains(name) ? "Replaced" : "Created") + " the " + name
+                                    + " credential of " + Printable.of(user) + ".");
+                }
+            }
+            if (json) {
+                screen.out().println(Json.write(jsonOf(user, mechanisms)));
+            }
+            existing.stream().filter(name -> !mechanisms.contains(name)).forEach(name -> screen.err()
+                    .println("Warning: the " + name
+                            + " credential keeps its password. Omit --mechanism to replace both."));
         }
 
         private String askPassword(boolean exists) {

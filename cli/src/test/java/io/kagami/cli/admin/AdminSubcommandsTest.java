@@ -7,6 +7,7 @@ import io.kagami.cli.view.Keyboard;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData.AlterUserScramCredentialsResult;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
@@ -150,6 +151,32 @@ class AdminSubcommandsTest {
         assertThat(changes).hasSize(1);
         assertThat(prompts).allMatch(prompt -> prompt.startsWith("hidden: "));
         assertThat(shell.out() + shell.err()).contains("Replaced").doesNotContain("hunter2");
+    }
+
+    @Test
+    void aNewPasswordReplacesEveryMechanismOfTheUser() {
+        var others = shell.cluster.kafka;
+        shell.cluster.kafka = request -> {
+            var response = others.apply(request);
+            if (response instanceof DescribeUserScramCredentialsResponseData users) {
+                users.results()
+                        .get(0)
+                        .setCredentialInfos(List.of(
+                                new CredentialInfo().setMechanism((byte) 1),
+                                new CredentialInfo().setMechanism((byte) 2)));
+            }
+            return response;
+        };
+        assertThat(run("users create app", "new", "new")).isZero();
+        assertThat(changes)
+                .extracting(change -> ((AlterUserScramCredentialsRequestData) change)
+                        .upsertions()
+                        .get(0)
+                        .mechanism())
+                .containsExactly((byte) 1, (byte) 2);
+        assertThat(run("users create app --mechanism SCRAM-SHA-512", "new", "new"))
+                .isZero();
+        assertThat(shell.err()).contains("SCRAM-SHA-256");
     }
 
     @Test

@@ -18,10 +18,14 @@ public final class TextFile {
     private TextFile() {}
 
     public static String read(Path file) {
-        String subject = "configuration file " + ConfigText.escape(file.toString());
+        return read(file, "configuration file " + ConfigText.escape(file.toString()), BYTES_MAX);
+    }
+
+    /** @param subject how errors name the file */
+    public static String read(Path file, String subject, int bytesMax) {
         byte[] bytes;
         try (InputStream in = Files.newInputStream(file)) {
-            bytes = in.readNBytes(BYTES_MAX + 1);
+            bytes = in.readNBytes(bytesMax + 1);
         } catch (NoSuchFileException e) {
             throw new InvalidConfig(subject + " does not exist (no such file)", e);
         } catch (AccessDeniedException e) {
@@ -30,8 +34,9 @@ public final class TextFile {
             throw new InvalidConfig(
                     subject + " cannot be read: " + ConfigText.escape(String.valueOf(e.getMessage())), e);
         }
-        if (bytes.length > BYTES_MAX) {
-            throw new InvalidConfig(subject + " is larger than 4 MiB; check that it is the right file");
+        if (bytes.length > bytesMax) {
+            throw new InvalidConfig(
+                    subject + " is larger than " + (bytesMax >> 20) + " MiB; check that it is the right file");
         }
         String text = new String(bytes, charset(bytes));
         if (text.indexOf(0) >= 0) {

@@ -69,14 +69,20 @@ public final class CommandTable {
     private final UnaryOperator<Handler> diskWatch;
     private final String interBrokerListener;
     private final Handlers to;
+    private final Handler userImport;
 
     public CommandTable(
-            Cluster cluster, UnaryOperator<Handler> diskWatch, String interBrokerListener, Handlers handlers) {
+            Cluster cluster,
+            UnaryOperator<Handler> diskWatch,
+            String interBrokerListener,
+            Handlers handlers,
+            Handler userImport) {
         this.cluster = cluster;
         this.currentImage = new CurrentImage(cluster);
         this.diskWatch = diskWatch;
         this.interBrokerListener = interBrokerListener;
         this.to = handlers;
+        this.userImport = userImport;
     }
 
     private Command command(PrivateApi api) {
@@ -170,6 +176,8 @@ public final class CommandTable {
                         Guard.cluster(DESCRIBE),
                         NOT_AUDITED,
                         on(NodeVersionsRequest.class, request -> to.versions.handle(request)));
+            // The handler writes its own audit lines.
+            case IMPORT_USERS -> new Command(Guard.cluster(ALTER), NOT_AUDITED, userImport);
             case READ_MIRROR_STATES -> interBroker(NOT_AUDITED, on(ReadMirrorStatesRequest.class, to.states::read));
             case WRITE_MIRROR_STATES ->
                 interBroker("mirror.write-states", on(WriteMirrorStatesRequest.class, to.states::write));

@@ -1,16 +1,15 @@
 package io.kagami.broker.core.adopt;
 
-import io.kagami.broker.core.adopt.KafkaRecord.ConfigSet;
-import io.kagami.broker.core.adopt.KafkaRecord.EligibleCleared;
-import io.kagami.broker.core.adopt.KafkaRecord.Foreign;
-import io.kagami.broker.core.adopt.KafkaRecord.PartitionChanged;
-import io.kagami.broker.core.adopt.KafkaRecord.PartitionMade;
-import io.kagami.broker.core.adopt.KafkaRecord.ProducerIdsTaken;
-import io.kagami.broker.core.adopt.KafkaRecord.TopicMade;
-import io.kagami.broker.core.adopt.KafkaRecord.TopicRemoved;
-import io.kagami.broker.core.adopt.KafkaRecord.TransactionAborted;
-import io.kagami.broker.core.adopt.KafkaRecord.TransactionBegun;
-import io.kagami.broker.core.adopt.KafkaRecord.TransactionEnded;
+import io.kagami.protocol.kraft.KafkaRecord;
+import io.kagami.protocol.kraft.KafkaRecord.ConfigSet;
+import io.kagami.protocol.kraft.KafkaRecord.EligibleCleared;
+import io.kagami.protocol.kraft.KafkaRecord.Foreign;
+import io.kagami.protocol.kraft.KafkaRecord.PartitionChanged;
+import io.kagami.protocol.kraft.KafkaRecord.PartitionMade;
+import io.kagami.protocol.kraft.KafkaRecord.ProducerIdsTaken;
+import io.kagami.protocol.kraft.KafkaRecord.TopicMade;
+import io.kagami.protocol.kraft.KafkaRecord.TopicRemoved;
+import io.kagami.protocol.kraft.MetadataTransactions;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -55,24 +54,11 @@ public final class KafkaMetadata {
     private final Set<Uuid> removed = new HashSet<>();
     private final TreeSet<String> told = new TreeSet<>();
     private long nextProducerId;
-    /** Null outside a transaction of metadata. */
-    private List<KafkaRecord> pending;
+    private final MetadataTransactions transactions = new MetadataTransactions(this::apply);
 
     /** @throws IllegalArgumentException when the record contradicts those before it */
     public void replay(KafkaRecord record) {
-        if (record instanceof TransactionBegun) {
-            pending = new ArrayList<>();
-        } else if (record instanceof TransactionAborted) {
-            pending = null;
-        } else if (record instanceof TransactionEnded) {
-            List<KafkaRecord> all = pending == null ? List.of() : pending;
-            pending = null;
-            all.forEach(this::apply);
-        } else if (pending != null) {
-            pending.add(record);
-        } else {
-            apply(record);
-        }
+        transactions.replay(record);
     }
 
     private void apply(KafkaRecord record) {

@@ -151,7 +151,8 @@ class MirrorHandlerTest {
                 cluster,
                 unwatched -> unwatched,
                 "TEST",
-                new CommandTable.Handlers(handler, null, null, null, null, null, null, null));
+                new CommandTable.Handlers(handler, null, null, null, null, null, null, null),
+                null);
     }
 
     @AfterEach

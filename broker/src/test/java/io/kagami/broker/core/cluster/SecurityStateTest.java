@@ -8,6 +8,8 @@ import io.kagami.broker.core.cluster.SecurityChange.AclsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.CredentialsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.QuotasChanged;
 import io.kagami.broker.core.cluster.SecurityChange.QuotasSynced;
+import io.kagami.broker.core.cluster.SecurityChange.UsersImported;
+import io.kagami.broker.core.cluster.UserImports.Standing;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclResource;
 import java.nio.ByteBuffer;
@@ -36,6 +38,18 @@ class SecurityStateTest {
                             ClusterRecordCodec.decode(ByteBuffer.wrap(ClusterRecordCodec.encode(record))))
                     .state()));
         }
+    }
+
+    @Test
+    void aSnapshotKeepsTheOriginsOfUsersAndTheirRetiredPasswords() {
+        UserSource source = new UserSource("s", 5, 6, 1);
+        List<UsersImported.User> users = List.of(
+                new UsersImported.User("a", 0, Standing.CURRENT, Map.of("m", "x")),
+                new UsersImported.User("b", 0, Standing.CURRENT, Map.of("m", "x")));
+        apply(new UsersImported(source, users, List.of(7L), "seed"), new CredentialsChanged("b", Map.of("m", "y"), ""));
+        assertThat(state.security().origin("a")).contains(source);
+        assertThat(state.security().imports().origins().get("b").standing()).isEqualTo(Standing.LOCAL);
+        assertThat(state.security().imports().retired("s")).containsExactly(7L);
     }
 
     @ParameterizedTest

@@ -1,9 +1,9 @@
-package io.kagami.broker.core.adopt;
+package io.kagami.protocol.kraft;
 
 import java.util.List;
 import org.apache.kafka.common.Uuid;
 
-/** One record of Apache Kafka's metadata log ({@code __cluster_metadata}), as far as it says something about topics. */
+/** One record of Apache Kafka's metadata log ({@code __cluster_metadata}), as far as it says something about topics or SCRAM users. */
 public sealed interface KafkaRecord {
     record TopicMade(String name, Uuid id) implements KafkaRecord {}
 
@@ -47,6 +47,14 @@ public sealed interface KafkaRecord {
     record ConfigSet(byte resourceType, String resourceName, String key, String value) implements KafkaRecord {}
 
     record ProducerIdsTaken(long nextProducerId) implements KafkaRecord {}
+
+    /** @param credential in Kafka's text form; null removes it */
+    record CredentialSet(String user, String mechanism, String credential) implements KafkaRecord {
+        @Override
+        public String toString() {
+            return "CredentialSet[" + user + ", " + mechanism + "]";
+        }
+    }
 
     /** What follows holds only when an end comes, and not when an abort comes. */
     record TransactionBegun() implements KafkaRecord {}

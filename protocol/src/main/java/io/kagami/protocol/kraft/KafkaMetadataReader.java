@@ -1,8 +1,5 @@
-package io.kagami.broker.adopt;
+package io.kagami.protocol.kraft;
 
-import io.kagami.broker.core.adopt.KafkaMetadata;
-import io.kagami.broker.core.adopt.KafkaRecords;
-import io.kagami.log.core.BatchHeader;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.MalformedRecords;
 import io.kagami.protocol.records.RecordBatches;
@@ -16,6 +13,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -25,13 +23,15 @@ import java.util.stream.Stream;
  * damaged ends the reading with an error, for what is behind the damage would be missing without a word; the one exception is the last
  * batch that a crash has torn, which no controller had confirmed.
  */
-final class KafkaMetadataReader {
+public final class KafkaMetadataReader {
     /** Directory of the metadata log, in {@code metadata.log.dir} or the first of {@code log.dirs}. */
-    static final String DIRECTORY = "__cluster_metadata-0";
+    public static final String DIRECTORY = "__cluster_metadata-0";
 
     private static final Pattern SNAPSHOT = Pattern.compile("(\\d{20})-(\\d{10})\\.checkpoint");
     private static final Pattern SEGMENT = Pattern.compile("(\\d{20})\\.log");
     private static final int PREFIX_BYTES = 12;
+    private static final int MAGIC_POSITION = 16;
+    private static final int HEADER_BYTES = 61;
     /** Kafka's controller writes batches of 8 MiB at most. */
     private static final int BATCH_BYTES_MAX = 64 << 20;
 
@@ -40,40 +40,58 @@ final class KafkaMetadataReader {
     private static final short SNAPSHOT_FOOTER = 4;
 
     /**
-     * What the log says.
+     * Where the log ends.
      *
+     * @param timestamp that of the last whole batch
      * @param torn where the batch that a crash has torn begins, as a sentence; null when the log ends well
      */
-    record Read(KafkaMetadata metadata, String torn) {}
+    public record Read(long endOffset, long timestamp, String torn) {}
+
+    /** The log cannot be read to its end. The message is for the operator. */
+    public static final class Unreadable extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        Unreadable(String message) {
+            super(message);
+        }
+
+        Unreadable(String message, Throwable cause) {
+            super(message, cause);
+        }
+    }
 
     /** The first bytes of a file that are no whole batch. */
     private record Fault(long position, String what) {}
 
     private final Path directory;
     private final boolean clean;
-    private final KafkaMetadata metadata = new KafkaMetadata();
+    private final Consumer<ByteBuffer> values;
     /** First offset that has not been read, -1 in a snapshot. */
     private long next;
     /** Offset of the next batch of the log, which has no gaps; -1 in a snapshot. */
     private long expected = -1;
 
     private boolean footer;
+    private long timestamp;
 
-    private KafkaMetadataReader(Path directory, boolean clean) {
+    private KafkaMetadataReader(Path directory, boolean clean, Consumer<ByteBuffer> values) {
+        this.values = values;
         this.directory = directory;
         this.clean = clean;
     }
 
     /**
      * @param clean whether its broker was stopped well: then nothing may be torn
-     * @throws AdoptionFailed when the log cannot be read to its end
+     * @param values receives the value of each record, and rejects one with an IllegalArgumentException
+     * @throws Unreadable when the log cannot be read to its end
      */
-    static Read read(Path directory, boolean clean) {
-        KafkaMetadataReader reader = new KafkaMetadataReader(directory, clean);
+    public static Read read(Path directory, boolean clean, Consumer<ByteBuffer> values) {
+        KafkaMetadataReader reader = new KafkaMetadataReader(directory, clean, values);
         try {
-            return new Read(reader.metadata, reader.readAll());
+            String torn = reader.readAll();
+            return new Read(reader.next, reader.timestamp, torn);
         } catch (IOException e) {
-            throw new AdoptionFailed("cannot read the metadata log " + directory + ": " + e, e);
+            throw new Unreadable("cannot read the metadata log " + directory + ": " + e, e);
         }
     }
 
@@ -86,11 +104,11 @@ final class KafkaMetadataReader {
         }
         Long first = segments.floorKey(next);
         if (first == null && !segments.isEmpty()) {
-            throw new AdoptionFailed("the metadata log in " + directory + " begins at offset " + segments.firstKey()
+            throw new Unreadable("the metadata log in " + directory + " begins at offset " + segments.firstKey()
                     + ", and the newest snapshot ends at " + next + ": the records between them are missing");
         }
         if (first == null && snapshots.isEmpty()) {
-            throw new AdoptionFailed("the metadata log in " + directory + " has neither a snapshot nor a segment");
+            throw new Unreadable("the metadata log in " + directory + " has neither a snapshot nor a segment");
         }
         if (first == null) {
             return null;
@@ -113,7 +131,7 @@ final class KafkaMetadataReader {
             fault = new Fault(Files.size(snapshot), "its end is missing");
         }
         if (fault != null) {
-            throw new AdoptionFailed("the metadata snapshot " + snapshot + " is damaged at position " + fault.position()
+            throw new Unreadable("the metadata snapshot " + snapshot + " is damaged at position " + fault.position()
                     + ": " + fault.what());
         }
     }
@@ -123,15 +141,15 @@ final class KafkaMetadataReader {
         String where = segment + " at position " + fault.position() + ", offset " + next;
         String damaged = "the metadata log is damaged in " + where + ": " + fault.what();
         if (!last) {
-            throw new AdoptionFailed(damaged + ", and another segment follows");
+            throw new Unreadable(damaged + ", and another segment follows");
         }
         long behind = batchBehind(segment, fault.position());
         if (behind >= 0) {
-            throw new AdoptionFailed(damaged + ", and a whole batch follows at position " + behind
-                    + ". Topic metadata in the corrupt range cannot be recovered");
+            throw new Unreadable(damaged + ", and a whole batch follows at position " + behind
+                    + ". The metadata in the corrupt range cannot be recovered");
         }
         if (clean) {
-            throw new AdoptionFailed(damaged + ". The broker shut down cleanly, so the file was modified afterwards");
+            throw new Unreadable(damaged + ". The broker shut down cleanly, so the file was modified afterwards");
         }
         return where;
     }
@@ -141,11 +159,11 @@ final class KafkaMetadataReader {
         try (FileChannel in = FileChannel.open(segment, StandardOpenOption.READ)) {
             long size = in.size();
             ByteBuffer chunk = ByteBuffer.allocate(SEARCH_BYTES);
-            for (long at = damaged + 1; at + BatchHeader.V2_HEADER <= size; ) {
+            for (long at = damaged + 1; at + HEADER_BYTES <= size; ) {
                 chunk.clear().limit((int) Math.min(SEARCH_BYTES, size - at));
                 readFully(in, chunk, at);
                 chunk.flip();
-                int starts = chunk.limit() - BatchHeader.V2_HEADER + 1;
+                int starts = chunk.limit() - HEADER_BYTES + 1;
                 if (starts <= 0) {
                     return -1;
                 }
@@ -161,20 +179,18 @@ final class KafkaMetadataReader {
     }
 
     private boolean looksLikeBatch(ByteBuffer chunk, int at, long room) {
-        if (chunk.get(at + BatchHeader.MAGIC_END - 1) != 2) {
+        if (chunk.get(at + MAGIC_POSITION) != 2) {
             return false;
         }
         long length = PREFIX_BYTES + (long) chunk.getInt(at + Long.BYTES);
-        return length >= BatchHeader.V2_HEADER
-                && length <= Math.min(room, BATCH_BYTES_MAX)
-                && chunk.getLong(at) >= next;
+        return length >= HEADER_BYTES && length <= Math.min(room, BATCH_BYTES_MAX) && chunk.getLong(at) >= next;
     }
 
     private static boolean wholeBatch(FileChannel in, long at) throws IOException {
         ByteBuffer prefix = ByteBuffer.allocate(PREFIX_BYTES);
         readFully(in, prefix, at);
         ByteBuffer bytes = ByteBuffer.allocate(PREFIX_BYTES + prefix.getInt(Long.BYTES));
-        return readFully(in, bytes, at) && BatchHeader.crcValid(bytes.flip(), 0);
+        return readFully(in, bytes, at) && RecordBatches.of(bytes.flip()).get(0).valid();
     }
 
     /** By the offset in their names; of several snapshots at one offset the one of the newest epoch. */
@@ -233,7 +249,7 @@ final class KafkaMetadataReader {
             return e.getMessage();
         }
         if (expected >= 0 && batch.baseOffset() != expected) {
-            throw new AdoptionFailed("the metadata log is damaged in " + file + " at position " + position
+            throw new Unreadable("the metadata log is damaged in " + file + " at position " + position
                     + ": a batch has offset " + batch.baseOffset() + " where " + expected + " was expected");
         }
         try {
@@ -243,9 +259,10 @@ final class KafkaMetadataReader {
                 batch.forEach(BATCH_BYTES_MAX, record -> replay(record, file));
             }
         } catch (MalformedRecords e) {
-            throw new AdoptionFailed(
+            throw new Unreadable(
                     "the metadata log is damaged in " + file + " at position " + position + ": " + e.getMessage(), e);
         }
+        timestamp = batch.maxTimestamp();
         if (next >= 0) {
             expected = batch.lastOffset() + 1;
             next = Math.max(next, expected);
@@ -258,9 +275,9 @@ final class KafkaMetadataReader {
             return;
         }
         try {
-            metadata.replay(KafkaRecords.decode(record.value()));
+            values.accept(record.value());
         } catch (IllegalArgumentException e) {
-            throw new AdoptionFailed("offset " + record.offset() + " of " + file + ": " + e.getMessage(), e);
+            throw new Unreadable("offset " + record.offset() + " of " + file + ": " + e.getMessage(), e);
         }
     }
 

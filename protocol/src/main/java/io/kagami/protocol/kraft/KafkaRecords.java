@@ -1,16 +1,18 @@
-package io.kagami.broker.core.adopt;
+package io.kagami.protocol.kraft;
 
-import io.kagami.broker.core.adopt.KafkaRecord.ConfigSet;
-import io.kagami.broker.core.adopt.KafkaRecord.EligibleCleared;
-import io.kagami.broker.core.adopt.KafkaRecord.Foreign;
-import io.kagami.broker.core.adopt.KafkaRecord.PartitionChanged;
-import io.kagami.broker.core.adopt.KafkaRecord.PartitionMade;
-import io.kagami.broker.core.adopt.KafkaRecord.ProducerIdsTaken;
-import io.kagami.broker.core.adopt.KafkaRecord.TopicMade;
-import io.kagami.broker.core.adopt.KafkaRecord.TopicRemoved;
-import io.kagami.broker.core.adopt.KafkaRecord.TransactionAborted;
-import io.kagami.broker.core.adopt.KafkaRecord.TransactionBegun;
-import io.kagami.broker.core.adopt.KafkaRecord.TransactionEnded;
+import io.kagami.protocol.kraft.KafkaRecord.ConfigSet;
+import io.kagami.protocol.kraft.KafkaRecord.CredentialSet;
+import io.kagami.protocol.kraft.KafkaRecord.EligibleCleared;
+import io.kagami.protocol.kraft.KafkaRecord.Foreign;
+import io.kagami.protocol.kraft.KafkaRecord.PartitionChanged;
+import io.kagami.protocol.kraft.KafkaRecord.PartitionMade;
+import io.kagami.protocol.kraft.KafkaRecord.ProducerIdsTaken;
+import io.kagami.protocol.kraft.KafkaRecord.TopicMade;
+import io.kagami.protocol.kraft.KafkaRecord.TopicRemoved;
+import io.kagami.protocol.kraft.KafkaRecord.TransactionAborted;
+import io.kagami.protocol.kraft.KafkaRecord.TransactionBegun;
+import io.kagami.protocol.kraft.KafkaRecord.TransactionEnded;
+import io.kagami.protocol.security.ScramCredentials;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -18,6 +20,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntUnaryOperator;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -33,6 +36,8 @@ import org.apache.kafka.common.Uuid;
  * type 5  partition change   int32 partition, uuid topic, tag 0 int32[] isr, tag 1 int32 leader, tag 2 int32[] replicas,
  *                            tag 6 int32[] eligible leaders, tag 7 int32[] last known leader; versions 0 to 2
  * type 9  topic removed      uuid id
+ * type 11 SCRAM credential   string user, int8 mechanism, bytes salt, stored key, server key, int32 iterations
+ * type 22 credential removed string user, int8 mechanism
  * type 15 producer ids       int32 broker, int64 broker epoch, int64 next producer id
  * type 28 eligible cleared   string topic, empty for all
  * types 23, 24, 25           a transaction of metadata begins, ends, is aborted
@@ -54,14 +59,26 @@ public final class KafkaRecords {
 
     /** @throws IllegalArgumentException when the value is no record that this program can read */
     public static KafkaRecord decode(ByteBuffer value) {
+        return decode(value, KafkaRecords::newestVersion);
+    }
+
+    /** Decodes credentials in place of topics, so that a new version of one kind of record does not block the reader of the other. */
+    public static KafkaRecord decodeCredentials(ByteBuffer value) {
+        return decode(value, type -> switch (type) {
+            case 11, 22, 23, 24, 25 -> 0;
+            default -> -1;
+        });
+    }
+
+    private static KafkaRecord decode(ByteBuffer value, IntUnaryOperator newestVersion) {
         try {
-            return new KafkaRecords(value.slice()).record();
+            return new KafkaRecords(value.slice()).record(newestVersion);
         } catch (BufferUnderflowException | ArithmeticException e) {
             throw new IllegalArgumentException("a metadata record of " + value.remaining() + " bytes is cut off", e);
         }
     }
 
-    private KafkaRecord record() {
+    private KafkaRecord record(IntUnaryOperator newestVersion) {
         int frame = varint();
         if (frame != FRAME_VERSION) {
             throw new IllegalArgumentException(
@@ -69,7 +86,7 @@ public final class KafkaRecords {
         }
         int type = varint();
         int version = varint();
-        int known = newestVersion(type);
+        int known = newestVersion.applyAsInt(type);
         if (known < 0) {
             return new Foreign(type);
         }
@@ -83,7 +100,11 @@ public final class KafkaRecords {
             case 4 -> new ConfigSet(in.get(), string(), string(), nullableString());
             case 5 -> partitionChange();
             case 9 -> new TopicRemoved(uuid());
+            case 11 ->
+                new CredentialSet(
+                        string(), mechanism(), ScramCredentials.fromKeys(bytes(), bytes(), bytes(), in.getInt()));
             case 15 -> producerIds();
+            case 22 -> new CredentialSet(string(), mechanism(), null);
             case 23 -> new TransactionBegun();
             case 24 -> new TransactionEnded();
             case 25 -> new TransactionAborted();
@@ -163,6 +184,19 @@ public final class KafkaRecords {
             in.position(in.position() + size);
         }
         return tags;
+    }
+
+    private String mechanism() {
+        byte type = in.get();
+        return ScramCredentials.mechanismName(type)
+                .orElseThrow(
+                        () -> new IllegalArgumentException("a credential has the unknown SCRAM mechanism " + type));
+    }
+
+    private byte[] bytes() {
+        byte[] bytes = new byte[checked(varint() - 1)];
+        in.get(bytes);
+        return bytes;
     }
 
     private Uuid uuid() {

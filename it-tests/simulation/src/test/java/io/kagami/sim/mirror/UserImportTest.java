@@ -1,0 +1,118 @@
+package io.kagami.sim.mirror;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.broker.core.cluster.UserSource;
+import io.kagami.protocol.MirrorMessages.ImportUsersRequest;
+import io.kagami.protocol.MirrorMessages.ImportUsersResponse;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.SourceUsers;
+import io.kagami.protocol.SourceUsers.Extent;
+import io.kagami.protocol.security.ScramCredentials;
+import io.kagami.sim.client.RequestFailed;
+import io.kagami.sim.world.Node;
+import io.kagami.sim.world.OldNode;
+import io.kagami.sim.world.World;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Test;
+
+/** Imports of users into three nodes. */
+class UserImportTest {
+    private static final int USERS = 1600;
+
+    /** Each generation changes every password, deletes one user and adds another. */
+    private static Map<String, Map<String, String>> users(int generation) {
+        String credential = ScramCredentials.fromKeys(new byte[] {(byte) generation}, new byte[32], new byte[32], 4096);
+        return IntStream.range(generation, generation + USERS)
+                .boxed()
+                .collect(Collectors.toMap(user -> "u" + user, user -> Map.of("SCRAM-SHA-256", credential)));
+    }
+
+    private static Errors send(MirrorWorld world, int generation) {
+        SourceUsers input =
+                new SourceUsers("s", generation, generation, Extent.ALL, SourceUsers.listOf(users(generation)));
+        try {
+            return Errors.forCode(world.operator
+                    .send(
+                            PrivateApi.IMPORT_USERS,
+                            new ImportUsersRequest(input, List.of(), true, false, false),
+                            ImportUsersResponse.class)
+                    .errorCode());
+        } catch (RequestFailed connectionLost) {
+            return Errors.NETWORK_EXCEPTION;
+        }
+    }
+
+    private static void awaitGeneration(MirrorWorld world, int generation) {
+        for (Node node : world.world.nodes()) {
+            world.await(
+                    "the import",
+                    () -> node.ready()
+                            && node.cluster()
+                                            .image()
+                                            .security()
+                                            .imports()
+                                            .source("s")
+                                            .asOfMs()
+                                    == generation);
+            assertThat(node.cluster().image().security().credentials()).isEqualTo(users(generation));
+        }
+    }
+
+    @Test
+    void anInterruptedImportNeverLooksFreshAndARepeatFinishesIt() {
+        Set<Errors> results = EnumSet.noneOf(Errors.class);
+        MirrorWorld.simulate(2, 3, Map.of(), world -> {
+            AtomicLong revision = new AtomicLong();
+            AtomicReference<CompletableFuture<Void>> nextRecord = new AtomicReference<>(new CompletableFuture<>());
+            world.world.onImage(image -> {
+                UserSource source = image.security().imports().source("s");
+                if (revision.getAndSet(source.revision()) < source.revision()) {
+                    nextRecord.get().complete(null);
+                }
+            });
+            for (int generation : List.of(1, 2, 3, 4)) {
+                Node controller =
+                        world.world.node(world.world.node(1).cluster().quorum().leaderId());
+                nextRecord.set(new CompletableFuture<>());
+                CompletableFuture<Errors> result = world.operator.async(() -> send(world, generation));
+                nextRecord.get().join();
+                assertThat(world.world.image().security().imports().source("s").asOfMs())
+                        .isEqualTo(generation - 1);
+                (generation == 3 ? world.world.nodes() : List.of(controller)).forEach(node -> world.kill(node, true));
+                world.run(5000);
+                world.restartAll();
+                world.await("the response", result::isDone);
+                results.add(result.join());
+                if (result.join() != Errors.NONE) {
+                    assertThat(send(world, generation)).isEqualTo(Errors.NONE);
+                }
+                awaitGeneration(world, generation);
+                assertThat(send(world, generation - 1)).isEqualTo(Errors.POLICY_VIOLATION);
+            }
+        });
+        assertThat(results).contains(Errors.NETWORK_EXCEPTION);
+    }
+
+    @Test
+    void anImportIsRefusedUntilARollingUpgradeHasEnded() {
+        World.run(1, machines -> {
+            OldNode old = new OldNode(machines);
+            MirrorWorld world = new MirrorWorld(machines, 3, Map.of());
+            assertThat(send(world, 1)).isEqualTo(Errors.UNSUPPORTED_VERSION);
+            world.kill(old.node(), false);
+            world.restartAll();
+            assertThat(send(world, 1)).isEqualTo(Errors.NONE);
+            awaitGeneration(world, 1);
+        });
+    }
+}
