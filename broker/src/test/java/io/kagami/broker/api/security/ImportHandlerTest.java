@@ -10,6 +10,7 @@ import io.kagami.broker.api.MetadataErrors;
 import io.kagami.broker.audit.AuditLog;
 import io.kagami.broker.audit.AuditLoop;
 import io.kagami.broker.cluster.RaftCluster;
+import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.SecurityChange;
 import io.kagami.broker.core.cluster.SecurityChange.CredentialsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.UsersImported;
@@ -29,6 +30,7 @@ import io.kagami.protocol.SourceUsers;
 import io.kagami.protocol.SourceUsers.Extent;
 import io.kagami.protocol.security.ScramCredentials;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -60,7 +62,7 @@ class ImportHandlerTest {
     private long time = 10;
     private long position = 10;
     private List<String> replace = List.of();
-    private Session session = new Session(new InetSocketAddress("127.0.0.1", 1), "SASL_PLAINTEXT");
+    private Session session = new Session(new InetSocketAddress(InetAddress.getLoopbackAddress(), 1), "SASL_PLAINTEXT");
 
     @BeforeEach
     void start() throws IOException {
@@ -78,6 +80,10 @@ class ImportHandlerTest {
         InstantSource clock = InstantSource.fixed(Instant.ofEpochMilli(1000));
         cluster = RaftCluster.start(
                 Files.createDirectory(dir.resolve("metadata")), 1, null, InstantSource.system(), failure -> {});
+        cluster.register(
+                new Registration(1, cluster.directoryId(), true, Map.of(), null, 1, false, Registration.VERSION),
+                -1,
+                0);
         audit = new AuditLoop(dir.resolve("audit.log"));
         handler = new ImportHandler(
                 cluster,

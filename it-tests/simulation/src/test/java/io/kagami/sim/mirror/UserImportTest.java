@@ -88,7 +88,7 @@ class UserImportTest {
                 nextRecord.get().join();
                 assertThat(world.world.image().security().imports().source("s").asOfMs())
                         .isEqualTo(generation - 1);
-                (generation == 3 ? world.world.nodes() : List.of(controller)).forEach(node -> world.kill(node, true));
+                (generation == 3 ? world.world.nodes() : List.of(controller)).forEach(node -> world.kill(node, false));
                 world.run(5000);
                 world.restartAll();
                 world.await("the response", result::isDone);
