@@ -1,5 +1,6 @@
 package io.kagami.broker.auth;
 
+import io.kagami.broker.net.CloseConnection;
 import io.kagami.protocol.platform.Platform;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.ArrayDeque;
@@ -76,6 +77,8 @@ final class LoginPool implements AutoCloseable {
             return;
         }
         step.abandoned = true;
+        // The client is to retry, whatever the plug-in makes of the interrupt.
+        step.result.completeExceptionally(new CloseConnection("the login has timed out"));
         step.task.cancel(true);
         running--;
         hung++;

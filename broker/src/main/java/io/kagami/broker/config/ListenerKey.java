@@ -21,8 +21,6 @@ public record ListenerKey(String key, String defaultValue, ValueRule rule, Strin
     private static final ValueRule SECRET = ValueRule.any(ConfigDef.Type.PASSWORD);
     private static final ValueRule LIST = ValueRule.any(ConfigDef.Type.LIST);
 
-    private static final ValueRule CLASS = ValueRule.any(ConfigDef.Type.CLASS);
-
     static final List<ListenerKey> ALL = List.of(
             new ListenerKey(
                     "ssl.keystore.location",
@@ -111,17 +109,17 @@ public record ListenerKey(String key, String defaultValue, ValueRule rule, Strin
             new ListenerKey(
                     LoginPlugins.HANDLER,
                     "",
-                    CLASS,
+                    TEXT,
                     "Plug-in that verifies PLAIN, SCRAM or OAUTHBEARER logins. It needs the prefix of a listener and a mechanism."),
             new ListenerKey(
                     LOGIN_HANDLER,
                     "",
-                    CLASS,
+                    TEXT,
                     "Plug-in that gets this node's credentials for peers that verify them with a plug-in."),
             new ListenerKey(
                     LoginPlugins.BUILDER,
                     "",
-                    CLASS,
+                    TEXT,
                     "Plug-in that determines the principal of a connection, instead of the mapping rules."),
             new ListenerKey(
                     INTER_BROKER_MECHANISM,

@@ -66,6 +66,15 @@ class JaasFileTest {
     }
 
     @Test
+    void noRestrictionInTheFileIsDropped() throws Exception {
+        Path custom = Files.writeString(
+                dir.resolve("custom"), "KafkaServer { " + PLAIN + "user_a=b; com.example.Ldap required group=c; };");
+        assertThatThrownBy(() -> options(custom.toString())).isInstanceOf(ConfigFault.class);
+        assertThatThrownBy(() -> options(dir.resolve("missing").toString(), "sasl.enabled.mechanisms=OAUTHBEARER"))
+                .isInstanceOf(ConfigFault.class);
+    }
+
+    @Test
     void anEntryOfTheServerFileTakesPrecedence() throws IOException {
         String file = file("KafkaServer { " + PLAIN + "user_a=\"1\"; };");
         assertThat(options(file, "listener.name.in.plain.sasl.jaas.config=" + PLAIN + "user_b=\"2\";"))

@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** An OAuth server on 127.0.0.1 with the client credentials grant and a JWKS endpoint. A client's secret is its {@link Canary#password}. */
+/** An OAuth server on 127.0.0.1 with the client credentials grant, introspection and a JWKS endpoint. A client's secret is its {@link Canary#password}. */
 public final class TokenServer implements AutoCloseable {
     public static final String AUDIENCE = "kafka";
     public static final String ISSUER = "token-server";
@@ -33,12 +33,14 @@ public final class TokenServer implements AutoCloseable {
     private volatile boolean jwksAvailable = true;
     private final AtomicInteger jwksRequests = new AtomicInteger();
     private final Map<String, Integer> issued = new ConcurrentHashMap<>();
+    private final Map<String, String> activeClaims = new ConcurrentHashMap<>();
     private final HttpServer server;
 
     public TokenServer() throws IOException, GeneralSecurityException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), Ports.free()), 0);
         server.createContext("/token", this::grant);
         server.createContext("/jwks", this::publishKeys);
+        server.createContext("/introspect", this::introspect);
         server.start();
     }
 
@@ -48,6 +50,15 @@ public final class TokenServer implements AutoCloseable {
 
     public String jwksUrl() {
         return url("/jwks");
+    }
+
+    public String introspectionUrl() {
+        return url("/introspect");
+    }
+
+    /** Only introspection notices it. */
+    public void revoke(String token) {
+        activeClaims.remove(token);
     }
 
     public int tokensIssuedTo(String client) {
@@ -79,15 +90,20 @@ public final class TokenServer implements AutoCloseable {
 
     /** A negative lifetime gives a token that has expired. */
     public String issue(String client, int lifetimeSeconds) {
+        return issue(client, lifetimeSeconds, AUDIENCE, ISSUER);
+    }
+
+    public String issue(String client, int lifetimeSeconds, String audience, String issuer) {
         SigningKey current = key;
         long now = Instant.now().getEpochSecond();
         long expiry = now + lifetimeSeconds;
         String header = "{\"alg\":\"RS256\",\"kid\":\"" + current.id() + "\"}";
         String claims = "{\"sub\":\"%s\",\"aud\":\"%s\",\"iss\":\"%s\",\"iat\":%d,\"exp\":%d}"
-                .formatted(client, AUDIENCE, ISSUER, now, expiry);
+                .formatted(client, audience, issuer, now, expiry);
         String content = base64(header.getBytes(UTF_8)) + "." + base64(claims.getBytes(UTF_8));
         String token = content + "." + base64(sign(content, current.pair()));
         Canary.track(token.getBytes(UTF_8));
+        activeClaims.put(token, claims);
         issued.merge(client, 1, Integer::sum);
         return token;
     }
@@ -108,10 +124,16 @@ public final class TokenServer implements AutoCloseable {
         String basic = exchange.getRequestHeaders().getFirst("Authorization").substring("Basic ".length());
         String[] client = new String(Base64.getDecoder().decode(basic), UTF_8).split(":", 2);
         if (form.contains("grant_type=client_credentials") && client[1].equals(Canary.password(client[0]))) {
-            respond(exchange, 200, "{\"access_token\":\"" + issue(client[0]) + "\"}");
+            respond(exchange, 200, "{\"expires_in\":3600,\"access_token\":\"" + issue(client[0]) + "\"}");
         } else {
             respond(exchange, 401, "{\"error\":\"invalid_client\"}");
         }
+    }
+
+    private void introspect(HttpExchange exchange) throws IOException {
+        String form = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
+        String claims = activeClaims.get(form.replaceFirst("^token=([^&]*).*", "$1"));
+        respond(exchange, 200, claims == null ? "{\"active\":false}" : "{\"active\":true," + claims.substring(1));
     }
 
     private void publishKeys(HttpExchange exchange) throws IOException {
@@ -123,7 +145,7 @@ public final class TokenServer implements AutoCloseable {
     public String jwks() {
         SigningKey current = key;
         RSAPublicKey published = (RSAPublicKey) current.pair().getPublic();
-        return "{\"keys\":[{\"kty\":\"RSA\",\"kid\":\"%d\",\"n\":\"%s\",\"e\":\"%s\"}]}"
+        return "{\"keys\":[{\"kty\":\"RSA\",\"use\":\"sig\",\"kid\":\"%d\",\"n\":\"%s\",\"e\":\"%s\"}]}"
                 .formatted(
                         current.id(),
                         base64(published.getModulus().toByteArray()),
