@@ -17,24 +17,32 @@ import org.slf4j.LoggerFactory;
 final class PacedAccept extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(PacedAccept.class);
     private static final long COMPLAIN_EVERY_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long WINDOW_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final ConnectionRate rate;
     private final BooleanSupplier exempt;
     private final DescriptorRoom descriptors;
     private final RequestObserver observer;
+    private final AcceptWindow window;
     private long complained = Platform.nanoTime() - COMPLAIN_EVERY_NANOS;
     private long refusalTold = complained;
-    private int waiting;
+    private int pauses;
 
     /**
      * @param rate of all listeners together
      * @param exempt whether the rate does not apply to this listener
      * @param descriptors of the process
      */
-    PacedAccept(ConnectionRate rate, BooleanSupplier exempt, DescriptorRoom descriptors, RequestObserver observer) {
+    PacedAccept(
+            ConnectionRate rate,
+            BooleanSupplier exempt,
+            DescriptorRoom descriptors,
+            AcceptWindow window,
+            RequestObserver observer) {
         this.rate = rate;
         this.exempt = exempt;
         this.descriptors = descriptors;
+        this.window = window;
         this.observer = observer;
     }
 
@@ -54,6 +62,8 @@ final class PacedAccept extends ChannelInboundHandlerAdapter {
         long wait = exempt.getAsBoolean() ? 0 : rate.admit(now);
         if (wait == 0) {
             listener.fireChannelRead(accepted);
+            window.add((Channel) accepted);
+            pauseWhileWindowIsFull(listener);
             return;
         }
         if (now - complained >= COMPLAIN_EVERY_NANOS) {
@@ -62,20 +72,33 @@ final class PacedAccept extends ChannelInboundHandlerAdapter {
                     "new connections wait, {} ms at the moment: more come than max.connection.creation.rate allows",
                     TimeUnit.NANOSECONDS.toMillis(wait));
         }
-        waiting++;
-        listener.channel().config().setAutoRead(false);
-        listener.executor().schedule(() -> goOn(listener, (Channel) accepted), wait, TimeUnit.NANOSECONDS);
+        pause(listener, wait, () -> goOn(listener, (Channel) accepted));
     }
 
-    private void goOn(ChannelHandlerContext listener, Channel accepted) {
-        waiting--;
+    private void pauseWhileWindowIsFull(ChannelHandlerContext listener) {
+        if (window.isFull()) {
+            pause(listener, WINDOW_POLL_NANOS, () -> pauseWhileWindowIsFull(listener));
+        }
+    }
+
+    /** Accepting resumes when the last pause has ended. */
+    private void pause(ChannelHandlerContext listener, long nanos, Runnable afterwards) {
+        pauses++;
+        listener.channel().config().setAutoRead(false);
+        Runnable end = () -> {
+            afterwards.run();
+            if (--pauses == 0 && listener.channel().isOpen()) {
+                listener.channel().config().setAutoRead(true);
+            }
+        };
+        listener.executor().schedule(end, nanos, TimeUnit.NANOSECONDS);
+    }
+
+    private static void goOn(ChannelHandlerContext listener, Channel accepted) {
         if (!listener.channel().isOpen()) {
             accepted.unsafe().closeForcibly();
             return;
         }
         listener.fireChannelRead(accepted);
-        if (waiting == 0) {
-            listener.channel().config().setAutoRead(true);
-        }
     }
 }

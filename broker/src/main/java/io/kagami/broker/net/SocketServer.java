@@ -29,7 +29,9 @@ import org.apache.kafka.common.protocol.ApiMessage;
 
 /** Listening sockets and the event loops behind them: {@code netty-accept} and {@code netty-io-N}. */
 public final class SocketServer implements AutoCloseable {
-    private static final int BACKLOG = 1024;
+    /** After a failover all clients connect at once, and each that finds the queue full loses a second or more. The kernel caps this at somaxconn. */
+    private static final int BACKLOG = 65_535;
+
     private static final long QUIET_MS = 0;
     private static final long STOP_MS = 3_000;
     /** One that is not used costs three file descriptors and no thread. */
@@ -192,8 +194,12 @@ public final class SocketServer implements AutoCloseable {
                 .childOption(
                         ChannelOption.WRITE_BUFFER_WATER_MARK,
                         new WriteBufferWaterMark(options.outputBytesMax() / 2, options.outputBytesMax()))
-                .handler(
-                        new PacedAccept(rate, () -> listenerCount > 1 && brokers.getAsBoolean(), descriptors, observer))
+                .handler(new PacedAccept(
+                        rate,
+                        () -> listenerCount > 1 && brokers.getAsBoolean(),
+                        descriptors,
+                        new AcceptWindow(Platform::nanoTime),
+                        observer))
                 .childHandler(pipeline);
         if (options.sendBufferBytes() > 0) {
             bootstrap.childOption(ChannelOption.SO_SNDBUF, options.sendBufferBytes());
