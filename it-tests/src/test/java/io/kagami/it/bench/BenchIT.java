@@ -67,6 +67,21 @@ class BenchIT {
     }
 
     @Test
+    void allReconnectingClientsLogIn() throws Exception {
+        Options options = options("--rows", "login", "--connections", "50", "--runs", "1");
+        assertThat(Bench.run(options, Catalogue.choose(options))).isEmpty();
+
+        Results results = Results.open(dir.resolve("results.jsonl"));
+        assertThat(List.of(Systems.KAGAMI, Systems.KAFKA))
+                .allSatisfy(system -> assertThat(results.spread(ReconnectRow.NAME, system, ReconnectRow.WARM))
+                        .isPresent());
+        assertThat(results.spread(SlowProviderRow.NAME, Systems.KAGAMI, SlowProviderRow.LOGGED_IN)
+                        .orElseThrow()
+                        .median())
+                .isEqualTo(SlowProviderRow.CLIENTS);
+    }
+
+    @Test
     void aScriptedSourceIsMirroredAsARealOne() throws Exception {
         Options options = options("--record-size", "100");
         try (FakeSource source = FakeSource.start(100)) {

@@ -57,6 +57,8 @@ final class Catalogue {
         rows.add(new ClusterRecordRow(100));
         rows.add(new ClusterRecordRow(10_000));
         rows.add(new ConnectionsRow());
+        rows.add(new ReconnectRow());
+        rows.add(new SlowProviderRow());
         rows.add(new StartRow());
         for (int partitions : List.of(100, 1_000, 10_000)) {
             rows.add(new ScaleRow(partitions, true));

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * @param linkSeconds the backlog of a link row takes this long at the full rate
  * @param pacedSeconds a paced load is measured for this long
  * @param readSeconds a consumer reads for at least this long
- * @param connections idle connections to open; a quarter as many again are active
+ * @param connections clients that log in at once, or idle connections beside a quarter as many active ones
  * @param dir for data, logs and results; what lies there is gone on with
  * @param sourceDir for the logs of the source; null = below {@code dir}
  * @param baseline another distribution of Kagami to compare with; null = none
@@ -68,7 +68,7 @@ record Options(
               --link SECONDS      backlog of a link row, as time at the full rate       [12]
               --paced SECONDS     a paced load is measured so long                      [6]
               --read SECONDS      a consumer reads at least so long                     [10]
-              --connections N     idle connections; N/4 more are active                 [2000]
+              --connections N     clients that log in, or are idle beside N/4 busy ones [2000]
               --dir DIR           data, logs, results.jsonl, results.json               [it-tests/target/bench]
               --source-dir DIR    logs of the source, such as a tmpfs                   [below --dir]
               --baseline DIR      another distribution, such as the last release        [none]

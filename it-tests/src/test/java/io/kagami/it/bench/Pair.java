@@ -47,15 +47,7 @@ final class Pair implements AutoCloseable {
                     system, KagamiServer.start(system, lab.dir(system + "-broker"), lab.options(), "broker", config));
         }
         SecuredListener kafkaTls = new SecuredListener(lab.dir("kafka-certificates"));
-        Map<String, String> kafkaConfig = kafkaTls.brokerConfig();
-        kafkaConfig.putAll(Lab.everyBroker());
-        ForkedKafka kafka = ForkedKafka.start(new ForkedKafka.Options(
-                Lab.KAFKA_VERSION,
-                1,
-                Directories.fresh(lab.dir("kafka-broker")),
-                kafkaConfig,
-                Lab.KAFKA_HEAP,
-                new ForkedKafka.Extensions(List.of(kafkaTls.listener()), List.of(), List.of())));
+        ForkedKafka kafka = kafkaTls.startKafka(lab.dir("kafka-broker"), kafkaTls.brokerConfig());
         Pair pair = new Pair(lab, kagami, kafka);
         listeners.put(Systems.KAFKA, kafkaTls);
         for (String system : listeners.keySet()) {

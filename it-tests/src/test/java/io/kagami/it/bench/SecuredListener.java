@@ -1,9 +1,14 @@
 package io.kagami.it.bench;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.kagami.cli.demo.ForkedKafka;
 import io.kagami.it.support.Ports;
 import io.kagami.it.support.security.CertificateAuthority;
 import io.kagami.it.support.security.Jaas;
+import io.kagami.protocol.security.ScramCredentials;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -18,9 +23,11 @@ import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 final class SecuredListener {
     private static final String MECHANISM = "SCRAM-SHA-512";
     private static final String USER = "bench";
+    private static final int ITERATIONS = 4096;
 
     private final ForkedKafka.Listener listener = new ForkedKafka.Listener("SASL_SSL", "SASL_SSL", Ports.free());
     private final String password = UUID.randomUUID().toString();
+    private final byte[] salt = ScramCredentials.randomSeed().getBytes(UTF_8);
     private final CertificateAuthority ca;
 
     SecuredListener(Path dir) throws Exception {
@@ -39,10 +46,31 @@ final class SecuredListener {
         return config;
     }
 
+    /** Starts an empty Kafka broker that has this listener. */
+    ForkedKafka startKafka(Path dir, Map<String, String> brokerConfig) throws IOException {
+        Map<String, String> config = new HashMap<>(Lab.everyBroker());
+        config.putAll(brokerConfig);
+        return ForkedKafka.start(new ForkedKafka.Options(
+                Lab.KAFKA_VERSION,
+                1,
+                Directories.fresh(dir),
+                config,
+                Lab.KAFKA_HEAP,
+                new ForkedKafka.Extensions(List.of(listener), List.of(), List.of())));
+    }
+
+    LoginExchange.Credentials credentials() {
+        return new LoginExchange.Credentials(
+                MECHANISM,
+                USER,
+                ByteBuffer.wrap(ScramCredentials.saltedPassword(MECHANISM, password, salt, ITERATIONS)));
+    }
+
     void createUser(String plaintextBootstrap) throws Exception {
-        ScramCredentialInfo info = new ScramCredentialInfo(ScramMechanism.fromMechanismName(MECHANISM), 4096);
+        ScramCredentialInfo info = new ScramCredentialInfo(ScramMechanism.fromMechanismName(MECHANISM), ITERATIONS);
         try (Admin admin = Admin.create(Map.of("bootstrap.servers", plaintextBootstrap))) {
-            admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(USER, info, password)))
+            admin.alterUserScramCredentials(
+                            List.of(new UserScramCredentialUpsertion(USER, info, password.getBytes(UTF_8), salt)))
                     .all()
                     .get();
         }

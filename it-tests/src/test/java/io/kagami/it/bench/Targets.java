@@ -134,6 +134,8 @@ final class Targets {
                 TOPICS,
                 KILL,
                 CONNECTIONS,
+                ReconnectRow.NAME,
+                SlowProviderRow.NAME,
                 START,
                 FEW,
                 SOME,
@@ -148,6 +150,7 @@ final class Targets {
         mirroring(all);
         longCopies(all);
         longLinks(all);
+        logins(all);
         pushes(all);
         forwarding(all);
         cuts(all);
@@ -360,6 +363,31 @@ final class Targets {
                 Systems.KAFKA));
         all.add(times(row + " RSS against kafka", Side.AT_MOST, 0.75, 0.4, row, Trio.NODE_RSS, Systems.KAFKA));
         all.add(growth("CPU", 1.5, 1.1, RECORD_FEW, RECORD_MANY, ClusterRecordRow.CPU));
+    }
+
+    private static void logins(List<Target> all) {
+        String row = ReconnectRow.NAME;
+        all.add(times(row + " against kafka", Side.AT_MOST, 1, 0.5, row, ReconnectRow.WARM, Systems.KAFKA));
+        // A standby has served few logins before a failover.
+        all.add(new Target(
+                row + " cold against warm kafka",
+                Side.AT_MOST,
+                1,
+                0.5,
+                "x",
+                results -> combine(
+                        median(results, row, Systems.KAGAMI, ReconnectRow.COLD),
+                        median(results, row, Systems.KAFKA, ReconnectRow.WARM),
+                        (ours, theirs) -> ours / theirs)));
+        int clients = SlowProviderRow.CLIENTS;
+        all.add(plain(
+                "logins with a slow provider",
+                Side.AT_LEAST,
+                clients,
+                clients,
+                "",
+                SlowProviderRow.NAME,
+                SlowProviderRow.LOGGED_IN));
     }
 
     private static Target growth(String what, double must, double aim, String small, String large, String figure) {
