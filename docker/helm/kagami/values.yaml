@@ -15,10 +15,10 @@ replicas: 3
 plaintext: false
 
 tls:
-  # A Secret with tls.crt, tls.key (PKCS#8) and ca.crt.
+  # A Secret with tls.crt, tls.key and ca.crt. The nodes reload all three.
   secretName: ""
   # An entry of that Secret with both the private key and the certificate chain, such as cert-manager's tls-combined.pem.
-  # It replaces tls.crt and tls.key, and a renewal then needs no restart.
+  # It replaces tls.crt and tls.key.
   combinedPem: ""
 
 sasl:

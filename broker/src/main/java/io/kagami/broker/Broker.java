@@ -188,6 +188,7 @@ public final class Broker implements AutoCloseable {
                                 config.cluster(), metadataLost, network, id -> clusterId = id, health::notReady),
                         diskWatch.watch(),
                         options.heap().replicasMax()));
+        security.certificates().joined(cluster);
         HungDisks hungDisks = HungDisks.ofCluster(diskWatch, cluster, network.channel());
         network.recoveredAt(cluster.image().incidents().recoveryIndex());
         live.adopt(cluster.image());

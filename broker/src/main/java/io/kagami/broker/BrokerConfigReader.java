@@ -339,7 +339,7 @@ public final class BrokerConfigReader {
         }
         entries.forEach((key, entry) -> ListenerKey.Name.parse(key)
                 .definition()
-                .ifPresent(definition -> all.put(key, definition.setting(entry.value()))));
+                .ifPresent(definition -> all.put(key, definition.setting(entry.value(), entry.reference()))));
         return Map.copyOf(all);
     }
 

@@ -14,6 +14,7 @@ import io.kagami.log.LogDirectory;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.status.TotalLag;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.status.NodeScrub;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,6 +84,7 @@ final class NodeHealth implements StatusPage.Source {
         List<String> troubles = new ArrayList<>(DiskHang.lines(parts.hungDisks().all()));
         services.scrub().status().describe(config.nodeId()).findings().forEach(found -> troubles.add(found.text()));
         KnownDamage.findings(services.mirrors().damage().ledLosses()).forEach(found -> troubles.add(found.text()));
+        services.nodes().ownCertificates().forEach(found -> troubles.add(found.text()));
         troubles.addAll(services.coordinators().troubles());
         services.shares()
                 .findings()
@@ -129,6 +131,13 @@ final class NodeHealth implements StatusPage.Source {
     @Override
     public CompletionStage<TotalLag> lag(String mirror) {
         return parts.services().mirrors().lag(mirror);
+    }
+
+    @Override
+    public CompletionStage<List<MirrorFinding>> certificates() {
+        return notReadyReason == null
+                ? parts.services().nodes().certificates()
+                : CompletableFuture.completedFuture(List.of());
     }
 
     @Override

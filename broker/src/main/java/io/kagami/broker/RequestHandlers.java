@@ -27,6 +27,8 @@ import io.kagami.broker.api.security.SecurityApis;
 import io.kagami.broker.api.share.ShareApis;
 import io.kagami.broker.audit.SecurityWriter;
 import io.kagami.broker.auth.BrokerSecurity;
+import io.kagami.broker.certificate.ListenerCertificates;
+import io.kagami.broker.certificate.MirrorCertificates;
 import io.kagami.broker.check.NodeCapacity;
 import io.kagami.broker.check.NodeCheck;
 import io.kagami.broker.check.NodeFindings;
@@ -112,7 +114,8 @@ final class RequestHandlers {
             BrokerMirrors mirrors,
             Repairs repairs,
             ScrubLoop scrub,
-            ClusterScrub scrubs) {}
+            ClusterScrub scrubs,
+            NodeCheck nodes) {}
 
     /** The handlers of the client listeners and of the controller listener. */
     record Wired(Handler clients, Handler controller, Services services) {}
@@ -214,14 +217,15 @@ final class RequestHandlers {
                         options.heap().inflatedBytesMax(),
                         node.clocks().wall())));
         exposition.addOffsets(config, cluster, partitions, groups.groups(), mirrors.calls());
-        Services services = openScrub(groups, shareLeader, mirrors);
-        exposition.addCertificates(security::certificateExpiry, cluster, credentials);
+        Services services = openScrub(groups, shareLeader, mirrors, nodes);
+        watchCertificates(credentials);
         partitions.upkeep().phases(mirrors::phase);
         groups.retainOffsets(mirrors.offsetRetention());
         mirrors.retainLedger(options.ledgerRetentionMs(), node.clocks().settled());
         groups.openTransactions();
 
-        VersionHandler versions = new VersionHandler(cluster, calls, node.network()::requestController);
+        VersionHandler versions = new VersionHandler(
+                cluster, calls, node.network()::requestController, security.certificates()::findings);
         CommandTable commands = new CommandTable(
                 cluster,
                 HungDiskHandler.around(
@@ -340,10 +344,23 @@ final class RequestHandlers {
                 cluster, node.options()::heap, storage.disk()::segments, node.server(), groups::shardSizes);
         findings.add(capacity::findings);
         exposition.addCapacity(config.nodeId(), capacity);
-        return new NodeCheck(cluster, calls, findings, capacity::coordinators);
+        return new NodeCheck(cluster, calls, findings, capacity::coordinators, node.network()::requestController);
     }
 
-    private Services openScrub(GroupApis groups, ShareLeader shares, BrokerMirrors mirrors) {
+    private void watchCertificates(MirrorCredentials credentials) {
+        ListenerCertificates listeners = node.security().certificates();
+        findings.add(listeners::findings);
+        exposition.addCertificates(listeners::expiry, cluster, credentials);
+        if (config.cluster().broker()) {
+            MirrorCertificates mirrors = started.add(
+                    "certificates",
+                    new MirrorCertificates(credentials, node.clocks().wall()));
+            cluster.listen((before, after) -> mirrors.follow(after.mirrors().values()));
+            findings.add(mirrors::findings);
+        }
+    }
+
+    private Services openScrub(GroupApis groups, ShareLeader shares, BrokerMirrors mirrors, NodeCheck nodes) {
         DynamicBrokerConfig live = node.live();
         Repairs repairs = started.add(
                 "repairs",
@@ -373,6 +390,6 @@ final class RequestHandlers {
                 mirrors.calls(),
                 node.network()::requestController,
                 new LocalScrub(config.nodeId(), scrub, internal));
-        return new Services(groups, shares, mirrors, repairs, scrub, scrubs);
+        return new Services(groups, shares, mirrors, repairs, scrub, scrubs, nodes);
     }
 }

@@ -18,7 +18,8 @@ class VersionCommandTest {
 
     private void respond(Errors error, NodeVersion... nodes) {
         shell.cluster.answers.put(
-                PrivateApi.DESCRIBE_NODE_VERSIONS, new NodeVersionsResponse(error.code(), null, List.of(nodes)));
+                PrivateApi.DESCRIBE_NODE_VERSIONS,
+                new NodeVersionsResponse(error.code(), null, List.of(nodes), List.of()));
     }
 
     @Test

@@ -433,7 +433,12 @@ public final class MirrorMessages {
     /** @param forwarded whether a broker has sent it to a controller-only node, which then responds only for itself */
     public record NodeVersionsRequest(boolean forwarded) implements Body {}
 
-    public record NodeVersionsResponse(short errorCode, @Nullable String errorMessage, List<NodeVersion> nodes)
+    /** @param certificates the findings about the node's certificates, if the request was forwarded */
+    public record NodeVersionsResponse(
+            short errorCode,
+            @Nullable String errorMessage,
+            List<NodeVersion> nodes,
+            @Tag(0) List<MirrorFinding> certificates)
             implements ResponseBody {}
 
     /**

@@ -4,6 +4,7 @@ import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.ConfigFault;
 import io.kagami.broker.audit.AuditLog;
 import io.kagami.broker.audit.AuditLoop;
+import io.kagami.broker.certificate.ListenerCertificates;
 import io.kagami.broker.config.ListenerSecurityConfig;
 import io.kagami.broker.config.LoginPluginConfig;
 import io.kagami.broker.config.SecurityConfig;
@@ -14,7 +15,6 @@ import io.kagami.broker.core.security.Authorizer;
 import io.kagami.broker.net.ConnectionSecurity;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.acl.AclResource;
-import io.kagami.protocol.security.CertificateExpiry;
 import io.kagami.protocol.security.LoginPlugins;
 import io.kagami.protocol.security.ScramCredentials;
 import io.kagami.protocol.security.ServerTls;
@@ -23,7 +23,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -37,12 +36,13 @@ public final class BrokerSecurity implements AutoCloseable {
     private final Optional<Authorizer> authorizer;
     private final Supplier<SecurityState> state;
     private final ScramCredentials.Store credentials;
-    private final AuthLoop workers;
+    private final LoginPools workers;
     private final AuditLoop auditWriter;
     private final AuditLog audit;
     private final Set<String> givenUsers;
     private final Counter denials;
     private final LoginContext context;
+    private final ListenerCertificates certificates;
     private final Optional<ListenerSecurityConfig> controller;
     private final Map<String, SecuredListener> listeners = new ConcurrentHashMap<>();
 
@@ -62,10 +62,11 @@ public final class BrokerSecurity implements AutoCloseable {
         requireWritable(config.auditLog().toAbsolutePath(), broker.metadataDir().toAbsolutePath());
         LoginPluginConfig pluginConfig = LoginPluginConfig.from(broker);
         LoginPlugins plugins = pluginConfig.plugins();
-        this.workers = new AuthLoop(plugins, pluginConfig.threads());
+        this.workers = new LoginPools(plugins, pluginConfig.threads());
         this.authorizer = config.authorizer();
         this.state = state;
         this.givenUsers = scramUsers.keySet();
+        this.certificates = new ListenerCertificates(broker, clock);
         this.credentials = new ScramUsers(state, scramUsers);
         this.auditWriter = new AuditLoop(config.auditLog());
         this.audit = new AuditLog(auditWriter, clock);
@@ -82,8 +83,12 @@ public final class BrokerSecurity implements AutoCloseable {
         try {
             config.listeners().stream()
                     .filter(ListenerSecurityConfig::hasLogin)
-                    .forEach(listener ->
-                            listeners.put(listener.name(), new SecuredListener(listener, context, credentials)));
+                    .forEach(listener -> listeners.put(
+                            listener.name(), new SecuredListener(listener, context, credentials, certificates)));
+            if (broker.cluster().controllerListener() == null) {
+                // This broker still connects to the controllers with the stores of their listener.
+                controller.filter(ListenerSecurityConfig::hasCertificate).ifPresent(certificates::open);
+            }
         } catch (RuntimeException e) {
             close();
             throw e;
@@ -110,16 +115,13 @@ public final class BrokerSecurity implements AutoCloseable {
         return audit;
     }
 
-    /** The certificates in use, by the name of the TLS listener. Any thread. */
-    public Map<String, CertificateExpiry> certificateExpiry() {
-        Map<String, CertificateExpiry> all = new HashMap<>();
-        listeners.forEach((name, listener) -> listener.certificateExpiry().ifPresent(expiry -> all.put(name, expiry)));
-        return all;
+    public ListenerCertificates certificates() {
+        return certificates;
     }
 
     /** Empty unless the listener is open and uses TLS. Any thread. */
     public Optional<ServerTls> tls(String listener) {
-        return Optional.ofNullable(listeners.get(listener)).flatMap(SecuredListener::tls);
+        return certificates.tls(listener);
     }
 
     public Optional<Authorizer> authorizer() {
@@ -136,7 +138,8 @@ public final class BrokerSecurity implements AutoCloseable {
         if (config.hasLogin()) {
             listeners.put(
                     config.name(),
-                    new SecuredListener(config, context.withRequestBytesMax(requestBytesMax), credentials));
+                    new SecuredListener(
+                            config, context.withRequestBytesMax(requestBytesMax), credentials, certificates));
         }
         return of(config.name());
     }
@@ -158,6 +161,7 @@ public final class BrokerSecurity implements AutoCloseable {
     public void close() {
         workers.close();
         listeners.values().forEach(SecuredListener::close);
+        certificates.close();
         auditWriter.close();
     }
 

@@ -7,7 +7,7 @@ import java.time.InstantSource;
 
 /** What the logins of all listeners share. */
 record LoginContext(
-        AuthLoop workers,
+        LoginPools workers,
         LoginPlugins plugins,
         AuditLog audit,
         Counter failures,

@@ -1,19 +1,19 @@
 package io.kagami.broker.auth;
 
 import io.kagami.broker.ConfigFault;
+import io.kagami.broker.certificate.ListenerCertificates;
 import io.kagami.broker.config.ListenerSecurityConfig;
 import io.kagami.broker.net.ConnectionSecurity;
 import io.kagami.broker.net.Session;
-import io.kagami.protocol.Causes;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.codec.FrameDecoder;
 import io.kagami.protocol.codec.RegionCopier;
-import io.kagami.protocol.security.CertificateExpiry;
 import io.kagami.protocol.security.ScramCredentials;
 import io.kagami.protocol.security.SecurityFault;
 import io.kagami.protocol.security.ServerMechanism;
 import io.kagami.protocol.security.ServerTls;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetAddress;
@@ -33,14 +33,9 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.PlaintextAuthenticationContext;
 import org.apache.kafka.common.security.auth.SaslAuthenticationContext;
 import org.apache.kafka.common.security.auth.SslAuthenticationContext;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The certificates, SASL mechanisms and principal builder of one listener, which it installs on each new connection. */
 final class SecuredListener implements ConnectionSecurity, AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(SecuredListener.class);
-    private static final long RELOAD_INTERVAL_MS = 3000;
-
     private final ListenerSecurityConfig config;
     private final LoginContext context;
     /** Null without TLS. */
@@ -51,13 +46,17 @@ final class SecuredListener implements ConnectionSecurity, AutoCloseable {
     private final Map<String, LoginPool> pools = new HashMap<>();
 
     private final Optional<Function<AuthenticationContext, KafkaPrincipal>> builder;
-    private String reloadError;
+    private final boolean servesNodes;
 
-    SecuredListener(ListenerSecurityConfig config, LoginContext context, ScramCredentials.Store credentials) {
+    SecuredListener(
+            ListenerSecurityConfig config,
+            LoginContext context,
+            ScramCredentials.Store credentials,
+            ListenerCertificates certificates) {
         this.config = config;
         this.context = context;
         try {
-            tls = config.usesTls() ? new ServerTls(config.tls()) : null;
+            tls = config.usesTls() ? certificates.open(config) : null;
             config.mechanisms().forEach(name -> mechanisms.put(name, open(name, credentials)));
             builder = config.builderClass().map(name -> context.plugins().builder(name, config.forPlugin(null)));
             for (String name : config.usesSasl() ? config.mechanisms() : List.of(config.protocol().name)) {
@@ -69,9 +68,7 @@ final class SecuredListener implements ConnectionSecurity, AutoCloseable {
             close();
             throw new ConfigFault("listener " + config.name() + ": " + e.getMessage(), e);
         }
-        if (tls != null) {
-            context.workers().every(RELOAD_INTERVAL_MS, this::reload);
-        }
+        servesNodes = certificates.servesNodes(config.name());
     }
 
     private ServerMechanism open(String name, ScramCredentials.Store credentials) {
@@ -117,41 +114,18 @@ final class SecuredListener implements ConnectionSecurity, AutoCloseable {
         return Optional.ofNullable(mechanisms.get(name));
     }
 
-    Optional<ServerTls> tls() {
-        return Optional.ofNullable(tls);
-    }
-
-    Optional<CertificateExpiry> certificateExpiry() {
-        return tls().map(ServerTls::certificateExpiry);
-    }
-
-    private void reload() {
-        try {
-            if (tls.reload()) {
-                LOG.info("Listener {} has reloaded its certificates", config.name());
-            }
-            reloadError = null;
-        } catch (RuntimeException e) {
-            String error = Causes.rootMessage(e);
-            if (!error.equals(reloadError)) {
-                LOG.warn("Listener {} keeps its previous certificates: {}", config.name(), error);
-            }
-            reloadError = error;
-        }
-    }
-
     @Override
     public BiFunction<Request, Session, CompletionStage<ApiMessage>> secure(
             Channel channel, Session session, BiFunction<Request, Session, CompletionStage<ApiMessage>> handlers) {
         Login login = new Login(channel, session, context);
         ChannelPipeline pipeline = channel.pipeline();
         if (tls != null) {
-            SslHandler handler = tls.newHandler(channel.alloc());
+            ChannelHandler handler = tls.newHandler(channel.alloc(), servesNodes);
             pipeline.addBefore(PLAINTEXT_HANDLER, TLS_HANDLER, handler)
                     .addBefore(
                             PLAINTEXT_HANDLER,
                             "tls-gate",
-                            new TlsGate(tls, handler, login, config.usesSasl() || builder.isPresent()))
+                            new TlsGate(tls, login, config.usesSasl() || builder.isPresent()))
                     .addAfter(PLAINTEXT_HANDLER, "regions", new RegionCopier());
         }
         if (!config.usesSasl()) {

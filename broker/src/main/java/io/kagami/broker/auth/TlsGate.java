@@ -18,15 +18,13 @@ final class TlsGate extends ChannelInboundHandlerAdapter {
     private static final String MECHANISM = "SSL";
 
     private final ServerTls tls;
-    private final SslHandler handler;
     private final Login login;
     private final boolean loginFollows;
     private boolean open;
 
     /** @param loginFollows whether SASL or a plug-in determines the principal instead */
-    TlsGate(ServerTls tls, SslHandler handler, Login login, boolean loginFollows) {
+    TlsGate(ServerTls tls, Login login, boolean loginFollows) {
         this.tls = tls;
-        this.handler = handler;
         this.login = login;
         this.loginFollows = loginFollows;
     }
@@ -54,7 +52,8 @@ final class TlsGate extends ChannelInboundHandlerAdapter {
             if (!loginFollows) {
                 login.succeed(new KafkaPrincipal(
                         KafkaPrincipal.USER_TYPE,
-                        tls.user(handler.engine().getSession()).orElse(Session.ANONYMOUS)));
+                        tls.user(ctx.pipeline().get(SslHandler.class).engine().getSession())
+                                .orElse(Session.ANONYMOUS)));
             }
             open = true;
         } catch (IOException | RuntimeException e) {

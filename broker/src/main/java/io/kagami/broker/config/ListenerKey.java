@@ -6,6 +6,7 @@ import io.kagami.protocol.security.SecurityKeys;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigDef;
@@ -31,7 +32,11 @@ public record ListenerKey(String key, String defaultValue, ValueRule rule, Strin
                     "ssl.keystore.type", "JKS", TEXT, "JKS, PKCS12 or PEM. The format is detected from the content."),
             new ListenerKey("ssl.keystore.password", "", SECRET, "Password of a JKS or PKCS12 key store."),
             new ListenerKey("ssl.key.password", "", SECRET, "Password of the private key, if it has its own."),
-            new ListenerKey("ssl.keystore.key", "", SECRET, "PKCS#8 private key as PEM text, instead of a file."),
+            new ListenerKey(
+                    "ssl.keystore.key",
+                    "",
+                    SECRET,
+                    "Private key as PEM text, instead of a file. PEM text from a config provider is reloaded when it changes."),
             new ListenerKey(
                     "ssl.keystore.certificate.chain",
                     "",
@@ -228,8 +233,13 @@ public record ListenerKey(String key, String defaultValue, ValueRule rule, Strin
         }
     }
 
-    public BrokerSetting setting(String value) {
+    public BrokerSetting setting(String value, Supplier<String> reference) {
         return new BrokerSetting(
-                value, null, SecurityKeys.isSecret(key, value) ? ConfigDef.Type.PASSWORD : rule.type(), doc, true);
+                value,
+                null,
+                SecurityKeys.isSecret(key, value) ? ConfigDef.Type.PASSWORD : rule.type(),
+                doc,
+                true,
+                reference);
     }
 }

@@ -1,5 +1,6 @@
 package io.kagami.broker.config;
 
+import io.kagami.broker.api.BrokerSetting;
 import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.protocol.security.LoginPlugins;
 import io.kagami.protocol.security.SecurityKeys;
@@ -12,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
@@ -80,7 +82,6 @@ public final class ListenerSecurityConfig {
         Map<String, String> configs = new HashMap<>(Map.of(SecurityKeys.PROTOCOL, protocol.name));
         if (usesTls()) {
             configs.putAll(tls());
-            configs.put(ListenerKey.HOST_NAME_CHECK, value(null, ListenerKey.HOST_NAME_CHECK));
         }
         if (usesSasl()) {
             configs.putAll(sasl(mechanism));
@@ -157,7 +158,28 @@ public final class ListenerSecurityConfig {
     }
 
     public Map<String, String> tls() {
-        return values(null, "ssl.");
+        Map<String, String> configs = values(null, "ssl.");
+        configs.put(ListenerKey.HOST_NAME_CHECK, value(null, ListenerKey.HOST_NAME_CHECK));
+        return configs;
+    }
+
+    /** Loads the stores. A reload also follows PEM text that comes from a config provider. */
+    public ServerTls openTls(StaticConfig server) {
+        Map<String, Supplier<String>> references = new HashMap<>();
+        for (String key : ServerTls.INLINE_STORES) {
+            BrokerSetting setting = server.shown()
+                    .getOrDefault(
+                            new ListenerKey.Name(name, null, key).toString(),
+                            server.shown().get(key));
+            if (!value(null, key).isEmpty() && setting.reference() != null) {
+                references.put(key, setting.reference());
+            }
+        }
+        return new ServerTls(tls(), references);
+    }
+
+    public boolean hasCertificate() {
+        return usesTls() && !(value(null, "ssl.keystore.location") + value(null, "ssl.keystore.key")).isEmpty();
     }
 
     public Map<String, String> sasl(String mechanism) {

@@ -17,13 +17,21 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /** Reduces a server file, which may have been written for Apache Kafka, to valid values of {@link BrokerKey}s. */
 public final class ServerFile {
-    /** @param where {@code file:line}, or the command line */
-    public record Entry(String value, String where) {}
+    /**
+     * @param where {@code file:line}, or the command line
+     * @param reference reads a listener's value again from its config provider; null if it has none
+     */
+    public record Entry(String value, String where, Supplier<String> reference) {
+        public Entry(String value, String where) {
+            this(value, where, null);
+        }
+    }
 
     /** Another Kafka key for a number; {@code factor} converts its unit. */
     private record Synonym(BrokerKey key, long factor) {}
@@ -263,7 +271,9 @@ public final class ServerFile {
             KafkaServerKeys.pluginRefusal(name, value)
                     .or(() -> UnenforcedKeys.refusal(name, value, listeners(), isOnlyController()))
                     .ifPresent(reason -> errors.add(subject(key) + reason));
-            entries.put(name.toString(), new Entry(value, file.where(key)));
+            entries.put(
+                    name.toString(),
+                    new Entry(value, file.where(key), file.reference(key).orElse(null)));
         } else if (ListenerKey.Name.parse(name.key()).definition().isPresent()) {
             errors.add(subject(key) + "applies to a whole listener; remove the mechanism from its prefix");
         } else if (KafkaServerKeys.contains(name.key())) {

@@ -4,6 +4,7 @@ import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.security.CertificateExpiry;
+import io.kagami.protocol.security.Certificates;
 import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.protocol.security.SecurityKeys;
 import java.time.Instant;
@@ -41,9 +42,9 @@ final class CertificateMeters {
     void collect(Samples samples) {
         listeners.get().forEach((name, expiry) -> add(samples, LISTENER, "listener", name, expiry));
         sources = currentSources();
-        Map<String, CertificateExpiry> read = lookups.run(
-                sources.keySet(),
-                name -> CompletableFuture.supplyAsync(sources.get(name).security()::certificateExpiry, blocking));
+        Map<String, CertificateExpiry> read = lookups.run(sources.keySet(), name -> CompletableFuture.supplyAsync(
+                        sources.get(name).security()::certificates, blocking)
+                .thenApply(Certificates::expiry));
         for (String name : sources.keySet()) {
             if (read.containsKey(name)) {
                 add(samples, MIRROR, "mirror", name, read.get(name));

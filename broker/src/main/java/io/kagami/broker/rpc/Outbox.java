@@ -11,6 +11,7 @@ import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.client.AnswerLost;
 import io.kagami.protocol.client.ConnectionClosed;
 import java.nio.ByteBuffer;
+import java.security.cert.CertificateException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -95,9 +96,12 @@ final class Outbox {
 
     private Refused lost(Throwable cause) {
         String text = "is unreachable (" + Causes.rootMessage(cause) + ")";
-        return cause instanceof ConnectionClosed && !(cause instanceof AnswerLost)
+        Refused lost = cause instanceof ConnectionClosed && !(cause instanceof AnswerLost)
                 ? notDelivered(text)
                 : new Refused(Errors.COORDINATOR_NOT_AVAILABLE.code(), "node " + broker + " " + text);
+        // A check distinguishes a rejected certificate from a node that is down.
+        Causes.find(cause, CertificateException.class).ifPresent(lost::initCause);
+        return lost;
     }
 
     private Refused notDelivered(String text) {

@@ -5,6 +5,7 @@ import io.kagami.broker.status.MirrorStatus.Failure;
 import io.kagami.broker.status.MirrorStatus.Label;
 import io.kagami.protocol.BuildInfo;
 import io.kagami.protocol.ForwardedTopic;
+import io.kagami.protocol.MirrorMessages;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.status.CommandContext;
@@ -24,6 +25,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -56,14 +58,24 @@ final class StatusHtml {
 
     /** @param elapsedMs the current time on the clock of the histories */
     static HttpReply render(
-            ClusterStatus cluster, List<Mirror> mirrors, List<NodeScrub> scrubs, Instant now, long elapsedMs) {
+            ClusterStatus cluster,
+            List<Mirror> mirrors,
+            List<NodeScrub> scrubs,
+            List<MirrorFinding> certificates,
+            Instant now,
+            long elapsedMs) {
         StatusHtml page = new StatusHtml();
-        page.document(cluster, mirrors, scrubs, now, elapsedMs);
+        page.document(cluster, mirrors, scrubs, certificates, now, elapsedMs);
         return new HttpReply(HttpResponseStatus.OK, HEADERS, page.html.toString());
     }
 
     private void document(
-            ClusterStatus cluster, List<Mirror> mirrors, List<NodeScrub> scrubs, Instant now, long elapsedMs) {
+            ClusterStatus cluster,
+            List<Mirror> mirrors,
+            List<NodeScrub> scrubs,
+            List<MirrorFinding> certificates,
+            Instant now,
+            long elapsedMs) {
         html.add(
                 """
                 <!DOCTYPE html>
@@ -91,12 +103,16 @@ final class StatusHtml {
                         Severity.ERROR,
                         "This node has no metadata quorum, so its view of the cluster may be out of date.");
             }
-            List<String> damage = findings(scrubs, true);
-            notes(Severity.ERROR, damage);
+            List<String> errors = new ArrayList<>(findings(scrubs, true));
+            List<String> warnings = new ArrayList<>(cluster.troubles());
+            certificates.forEach(
+                    found -> (found.severity() == MirrorMessages.Severity.ERROR ? errors : warnings).add(found.text()));
+            notes(Severity.ERROR, errors);
             notes(
                     Severity.WARNING,
-                    cluster.troubles().stream()
-                            .filter(text -> !damage.contains(text))
+                    warnings.stream()
+                            .distinct()
+                            .filter(text -> !errors.contains(text))
                             .toList());
             if (mirrors.isEmpty()) {
                 html.add(

@@ -7,6 +7,7 @@ import io.kagami.broker.metrics.ScrapeServer;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.status.TotalLag;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.status.Lag;
 import io.kagami.protocol.status.NodeScrub;
 import java.net.InetAddress;
@@ -49,6 +50,9 @@ public final class StatusPage implements ScrapeServer.Page, AutoCloseable {
 
         /** Empty while the node is not ready. It completes before the page stops waiting for the mirrors. */
         CompletionStage<List<NodeScrub>> scrubs();
+
+        /** The findings about the certificates of all nodes; empty while the node is not ready. */
+        CompletionStage<List<MirrorFinding>> certificates();
     }
 
     private final StatusPageAccess access;
@@ -109,13 +113,15 @@ public final class StatusPage implements ScrapeServer.Page, AutoCloseable {
 
     /** Renders on the loop when every mirror is described, or after a timeout. */
     private CompletableFuture<HttpReply> pollAndRender() {
+        CompletionStage<List<MirrorFinding>> requested = source.certificates();
         return loop.submit(this::requestAll)
                 .thenCompose(all -> all.completeOnTimeout(null, DESCRIBE_WAIT_MS, TimeUnit.MILLISECONDS))
+                .thenCompose(described -> requested)
                 .thenCombineAsync(
                         source.scrubs(),
-                        (ignored, scrubs) -> {
+                        (certificates, scrubs) -> {
                             polls.values().forEach(MirrorPoll::collect);
-                            return render(scrubs);
+                            return render(scrubs, certificates);
                         },
                         loop);
     }
@@ -148,7 +154,7 @@ public final class StatusPage implements ScrapeServer.Page, AutoCloseable {
                 polls.values().stream().map(MirrorPoll::request).toArray(CompletableFuture<?>[]::new));
     }
 
-    private HttpReply render(List<NodeScrub> scrubs) {
+    private HttpReply render(List<NodeScrub> scrubs, List<MirrorFinding> certificates) {
         ClusterStatus cluster = source.cluster();
         List<StatusHtml.Mirror> mirrors = new ArrayList<>();
         source.mirrors().forEach((name, spec) -> {
@@ -164,7 +170,8 @@ public final class StatusPage implements ScrapeServer.Page, AutoCloseable {
         mirrors.sort(Comparator.comparing(
                         (StatusHtml.Mirror mirror) -> mirror.status().verdict().severity())
                 .thenComparing(mirror -> mirror.status().name()));
-        HttpReply reply = StatusHtml.render(cluster, mirrors, scrubs, clock.instant(), elapsedMs.getAsLong());
+        HttpReply reply =
+                StatusHtml.render(cluster, mirrors, scrubs, certificates, clock.instant(), elapsedMs.getAsLong());
         renderedAtMs = elapsedMs.getAsLong();
         return reply;
     }

@@ -12,6 +12,8 @@ import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import java.io.IOException;
+import java.security.cert.CertificateExpiredException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +60,22 @@ class NodeCheckTest {
         assertThat(merge(new Response(1, refused), load(2, 9, 9, 10, Map.of(1, 9L))))
                 .extracting(MirrorFinding::severity, MirrorFinding::kind)
                 .containsExactly(tuple(Severity.WARNING, "NODE"), tuple(Severity.ERROR, "CAPACITY"));
+    }
+
+    @Test
+    void aRejectedCertificateIsAnErrorAndThoseOfOtherMirrorsAreLeftOut() {
+        NodeFinding rejected = NodeCheck.unchecked(new IOException(new CertificateExpiredException()))
+                .findings()
+                .get(0);
+        Report report = new Report(
+                List.of(rejected, rejected.with(NodeFinding.MIRROR, "m"), rejected.with(NodeFinding.MIRROR, "other")),
+                null);
+
+        assertThat(NodeCheck.findings(List.of(new Response(1, report)), null, "m", topic -> true))
+                .extracting(
+                        MirrorFinding::severity,
+                        found -> found.notice().values().get(NodeFinding.MIRROR))
+                .containsExactly(tuple(Severity.ERROR, null), tuple(Severity.ERROR, "m"));
     }
 
     @Test

@@ -122,7 +122,7 @@ class StoresTest {
         ledger = new LedgerStore(
                 node,
                 InternalTopic.ledger(cluster, 3),
-                new NodeCheck(cluster, node.calls(), new NodeFindings(), () -> null),
+                new NodeCheck(cluster, node.calls(), new NodeFindings(), () -> null, null),
                 registry);
         ledger.start();
         get(states.loaded());

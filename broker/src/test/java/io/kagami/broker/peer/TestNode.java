@@ -25,9 +25,11 @@ import io.kagami.protocol.ApiTable;
 import io.kagami.protocol.Messages;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.security.ServerTls;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -126,8 +128,8 @@ final class TestNode implements AutoCloseable {
 
     /** Reloads the stores of both listeners now, as their timers would. */
     void reloadStores() {
-        security.tls("BROKER").orElseThrow().reload();
-        security.tls("CONTROLLER").orElseThrow().reload();
+        security.tls("BROKER").orElseThrow().reload(ServerTls.Peers.NONE, Instant.now());
+        security.tls("CONTROLLER").orElseThrow().reload(ServerTls.Peers.NONE, Instant.now());
     }
 
     String address() {

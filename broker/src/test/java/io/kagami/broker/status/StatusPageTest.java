@@ -50,8 +50,14 @@ class StatusPageTest {
     private volatile CompletableFuture<MirrorDescription> description =
             CompletableFuture.completedFuture(mirror(Described.CONNECTED, topic("orders", "MIRRORING:1234")));
 
+    private List<MirrorFinding> certificates = List.of();
     private List<NodeScrub> scrubs = List.of();
     private final StatusPage.Source source = new StatusPage.Source() {
+        @Override
+        public CompletionStage<List<MirrorFinding>> certificates() {
+            return CompletableFuture.completedFuture(certificates);
+        }
+
         @Override
         public CompletionStage<List<NodeScrub>> scrubs() {
             return CompletableFuture.completedFuture(scrubs);
@@ -109,6 +115,13 @@ class StatusPageTest {
         nowMs.addAndGet(StatusPage.CACHE_MS);
         String body = body(get().join());
         return body.substring(body.indexOf("<main>"), body.indexOf("</main>"));
+    }
+
+    @Test
+    void showsAnInvalidCertificateAsAnError() {
+        certificates = List.of(new MirrorFinding(MirrorMessages.Severity.ERROR, "CERTIFICATE", null, "CN=<a>", null));
+
+        assertThat(fresh()).contains("error\">CN=&lt;a&gt;");
     }
 
     @Test

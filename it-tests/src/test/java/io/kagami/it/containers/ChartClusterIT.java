@@ -22,6 +22,7 @@ import io.kagami.it.support.security.Relay;
 import io.kagami.it.support.security.SecuredKafka;
 import io.kagami.it.support.security.TestAcls;
 import io.kagami.protocol.JsonText;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -33,6 +34,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.Node;
@@ -48,6 +51,7 @@ class ChartClusterIT {
     private static final String READY = "readinessProbe";
     private static final String ORDERS = "orders";
     private static final String LOCAL = "local";
+    private static final String[] HOSTS = {"*.dr-kagami-nodes.kafka.svc.cluster.local", "127.0.0.1"};
     private static final int PARTITIONS = 3;
     private static final int RECORDS_PER_BATCH = 5 * PARTITIONS;
 
@@ -57,6 +61,7 @@ class ChartClusterIT {
     private final List<AutoCloseable> resources = new ArrayList<>();
     private ClientProperties client;
     private Admin admin;
+    private CertificateAuthority ca;
     private int addresses;
 
     @BeforeEach
@@ -73,17 +78,9 @@ class ChartClusterIT {
         }
         List<Json> objects = Chart.render(values.toString());
 
-        CertificateAuthority ca = new CertificateAuthority(TestDirs.fresh("chart-ca"), "chart");
-        KeyMaterial key = ca.issue("kagami", "*.dr-kagami-nodes.kafka.svc.cluster.local", "127.0.0.1");
+        ca = new CertificateAuthority(TestDirs.fresh("chart-ca"), "chart");
         Map<String, Map<String, String>> secrets = Map.of(
-                "kagami-tls",
-                        Map.of(
-                                "tls.key",
-                                key.keyPem(),
-                                "tls.crt",
-                                key.certificatePem(),
-                                "ca.crt",
-                                ca.root().certificatePem()),
+                "kagami-tls", tlsSecret(ca.issue("kagami", HOSTS), ca),
                 "kagami-sasl", Map.of("node-password", nodePassword, "admin-password", adminPassword),
                 "kagami-mirror-key",
                         Map.of("mirror-secrets.key", Base64.getEncoder().encodeToString(new byte[32])));
@@ -99,6 +96,16 @@ class ChartClusterIT {
                 .with("security.protocol", "SASL_SSL")
                 .with(ca.root().trustStore("PEM"))
                 .sasl("PLAIN", login("kagami-admin", adminPassword));
+    }
+
+    private static Map<String, String> tlsSecret(KeyMaterial key, CertificateAuthority... trusted) throws Exception {
+        return Map.of(
+                "tls.key",
+                key.traditionalKeyPem(),
+                "tls.crt",
+                key.certificatePem(),
+                "ca.crt",
+                CertificateAuthority.bundle(trusted));
     }
 
     @AfterEach
@@ -271,6 +278,73 @@ class ChartClusterIT {
         closing(new SteadyLoad(client, ORDERS, PARTITIONS, 100)).awaitProgress();
         load.stopAndVerify();
         pods.forEach(pod -> assertThat(Canary.findIn(pod.log())).isEmpty());
+    }
+
+    @Test
+    void certificatesAndCasChangeWithoutARestartAndARestartedNodeRejoins() throws Exception {
+        CertificateAuthority second = new CertificateAuthority(TestDirs.fresh("chart-ca-2"), "chart");
+        CertificateAuthority third = new CertificateAuthority(TestDirs.fresh("chart-ca-3"), "chart");
+        Files.writeString(
+                Path.of(client.values().get("ssl.truststore.location")),
+                CertificateAuthority.bundle(ca, second, third));
+        found();
+        SteadyLoad load = closing(new SteadyLoad(client, LOCAL, PARTITIONS, 100));
+        KeyMaterial renewed = ca.issueEc("renewed", HOSTS);
+        KeyMaterial rolled = second.issue("rolled", HOSTS);
+        ChartPod early = pods.get(0);
+
+        // In a renewal and in each step of a rollover, one pod restarts before the others have the Secret.
+        for (Map<String, String> secret : List.of(
+                tlsSecret(renewed, ca),
+                tlsSecret(renewed, ca, second),
+                tlsSecret(rolled, ca, second),
+                tlsSecret(rolled, second))) {
+            early.update("kagami-tls", secret);
+            restart(early);
+            for (ChartPod pod : pods.subList(1, 3)) {
+                pod.update("kagami-tls", secret);
+            }
+            pods.forEach(pod -> awaitServed(pod, secret));
+            load.awaitProgress();
+        }
+
+        Map<String, String> swapped = tlsSecret(third.issueEc("swapped", HOSTS), third);
+        early.update("kagami-tls", swapped);
+        awaitServed(early, "external", swapped);
+        load.awaitProgress();
+        awaitServed(early, "controller", tlsSecret(rolled));
+        for (ChartPod pod : pods.subList(1, 3)) {
+            pod.update("kagami-tls", swapped);
+        }
+        pods.forEach(pod -> awaitServed(pod, swapped));
+        restart(pods.get(2));
+        load.awaitProgress();
+        load.stopAndVerify();
+        pods.forEach(pod -> assertThat(Canary.findIn(pod.log())).isEmpty());
+    }
+
+    private static void restart(ChartPod pod) throws IOException {
+        pod.stop();
+        pod.start(pod.address());
+        pod.await(READY);
+    }
+
+    private static void awaitServed(ChartPod pod, Map<String, String> secret) {
+        List.of("client", "external", "broker", "controller").forEach(listener -> awaitServed(pod, listener, secret));
+    }
+
+    private static void awaitServed(ChartPod pod, String listener, Map<String, String> secret) {
+        Eventually.within(SOON).alias(listener + " of " + pod.name).until(() -> {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
+            try (SSLSocket socket =
+                    (SSLSocket) context.getSocketFactory().createSocket(pod.address(), pod.port(listener))) {
+                byte[] served = socket.getSession().getPeerCertificates()[0].getEncoded();
+                return secret.get("tls.crt")
+                        .replace("\n", "")
+                        .contains(Base64.getEncoder().encodeToString(served));
+            }
+        });
     }
 
     @Test

@@ -46,7 +46,7 @@ final class ChartPod implements AutoCloseable {
     ChartPod(List<Json> objects, int ordinal, Map<String, Map<String, String>> secrets) throws IOException {
         Json set = Chart.ofKind(objects, "StatefulSet");
         this.ordinal = ordinal;
-        this.secrets = secrets;
+        this.secrets = new HashMap<>(secrets);
         name = set.text("metadata", "name") + "-" + ordinal;
         host = name + "." + set.text("spec", "serviceName") + ".kafka.svc.cluster.local";
         spec = set.at("spec", "template", "spec");
@@ -75,14 +75,37 @@ final class ChartPod implements AutoCloseable {
                 StandardCopyOption.ATOMIC_MOVE);
     }
 
-    void start(String newAddress) throws IOException {
-        address = newAddress;
+    /** Lets a changed Secret reach this pod. */
+    void update(String secret, Map<String, String> files) throws IOException {
+        secrets.put(secret, files);
+        mount();
+    }
+
+    /** As a kubelet does, this replaces all files of a volume at once through the link ..data. */
+    private void mount() throws IOException {
         for (Json mount : container.list("volumeMounts")) {
             Path dir = Files.createDirectories(Path.of(root + mount.text("mountPath")));
-            for (Map.Entry<String, String> file : content(mount.text("name")).entrySet()) {
-                Files.writeString(dir.resolve(file.getKey()), file.getValue());
+            Map<String, String> files = content(mount.text("name"));
+            if (files.isEmpty()) {
+                continue;
             }
+            Path version = Files.createTempDirectory(dir, "..");
+            for (Map.Entry<String, String> file : files.entrySet()) {
+                Files.writeString(version.resolve(file.getKey()), file.getValue());
+                if (!Files.isSymbolicLink(dir.resolve(file.getKey()))) {
+                    Files.createSymbolicLink(dir.resolve(file.getKey()), Path.of("..data", file.getKey()));
+                }
+            }
+            Files.move(
+                    Files.createSymbolicLink(dir.resolve("..next"), version.getFileName()),
+                    dir.resolve("..data"),
+                    StandardCopyOption.ATOMIC_MOVE);
         }
+    }
+
+    void start(String newAddress) throws IOException {
+        address = newAddress;
+        mount();
         List<String> command = new ArrayList<>(List.of(root + container.text("command", 0)));
         Map<String, String> environment = environment();
         for (Json argument : container.list("args")) {

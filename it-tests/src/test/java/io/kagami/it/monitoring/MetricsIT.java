@@ -120,7 +120,7 @@ class MetricsIT {
                 "ssl.keystore.location=" + store,
                 "ssl.truststore.location=" + trust);
         awaitDaysLeft(series.formatted("keystore"), 20);
-        awaitDaysLeft(series.formatted("truststore"), 7);
+        awaitDaysLeft(series.formatted("truststore"), 90);
 
         Files.writeString(store, "damaged");
         awaitValue(series.formatted("unknown"), Double.NaN);

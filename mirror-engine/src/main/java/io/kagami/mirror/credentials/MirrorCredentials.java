@@ -4,6 +4,7 @@ import io.kagami.log.disk.FileCheck;
 import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.protocol.security.SecurityKeys;
 import io.kagami.protocol.security.SecurityPolicy;
+import io.kagami.protocol.security.ServerChains;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -34,6 +35,7 @@ public final class MirrorCredentials {
 
     private final KeyFile keyFile;
     private final SecurityPolicy policy;
+    private final ServerChains sourceChains = new ServerChains();
 
     /** Whether other nodes must decrypt what this node encrypts. Any thread. */
     public interface Membership {
@@ -64,7 +66,13 @@ public final class MirrorCredentials {
     public ClientSecurity security(String mirror, Map<String, String> stored) {
         return stored.isEmpty()
                 ? ClientSecurity.PLAINTEXT
-                : ClientSecurity.deferred(() -> decrypt(mirror, stored), policy);
+                : ClientSecurity.deferred(
+                        () -> decrypt(mirror, stored), policy, connection -> sourceChains.watch(mirror, connection));
+    }
+
+    /** The certificates of the source brokers that this node is connected to, by mirror. */
+    public ServerChains sourceChains() {
+        return sourceChains;
     }
 
     /** As {@link #security}, for a client's configuration that was never stored. Nothing in it is decrypted, whatever it looks like. */

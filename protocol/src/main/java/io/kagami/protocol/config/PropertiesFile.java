@@ -9,10 +9,12 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
@@ -153,6 +155,29 @@ public final class PropertiesFile {
     /** The value before its references were resolved, or null if the key is not set. */
     public String written(String key) {
         return written.get(key);
+    }
+
+    /** Empty unless a config provider has supplied the value. */
+    public Optional<Reference> reference(String key) {
+        if (written.get(key).strip().equals(values.get(key).strip())) {
+            return Optional.empty();
+        }
+        Map<String, String> configs = new HashMap<>(written);
+        configs.keySet().removeIf(other -> !other.equals(key) && !ConfigProviders.isDeclaration(other));
+        return Optional.of(new Reference(key, configs));
+    }
+
+    /** Resolves a value again at each call, which may read files and throw {@link InvalidConfig}. */
+    public record Reference(String key, Map<String, String> configs) implements Supplier<String> {
+        @Override
+        public String get() {
+            return resolve(configs).get(key);
+        }
+
+        @Override
+        public String toString() {
+            return key;
+        }
     }
 
     public boolean isOverridden(String key) {

@@ -3,17 +3,20 @@ package io.kagami.protocol.security;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
+import java.util.function.Consumer;
 
 /** What one connection needs to secure its channel. No method blocks. */
 public final class ChannelSecurity {
-    static final ChannelSecurity PLAINTEXT = new ChannelSecurity(null, null, null);
+    static final ChannelSecurity PLAINTEXT = new ChannelSecurity(null, null, null, null);
 
     private final SecuritySettings settings;
     private final TlsContext contexts;
     private final SslContext tls;
     private final SaslLogin login;
+    private final Consumer<SslHandler> observer;
 
-    ChannelSecurity(SecuritySettings settings, TlsContext contexts, SaslLogin login) {
+    ChannelSecurity(SecuritySettings settings, TlsContext contexts, SaslLogin login, Consumer<SslHandler> observer) {
+        this.observer = observer;
         this.settings = settings;
         this.contexts = contexts;
         this.tls = contexts == null ? null : contexts.current();
@@ -37,6 +40,7 @@ public final class ChannelSecurity {
                 contexts.handshakeFailed(handshake.cause());
             }
         });
+        observer.accept(handler);
         return handler;
     }
 

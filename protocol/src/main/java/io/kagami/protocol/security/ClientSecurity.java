@@ -1,6 +1,9 @@
 package io.kagami.protocol.security;
 
 import io.kagami.protocol.platform.Tasks;
+import io.netty.handler.ssl.SslHandler;
+import java.net.InetSocketAddress;
+import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -8,13 +11,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /** The security protocol and credentials of one client. Thread-safe. */
 public final class ClientSecurity {
-    public static final ClientSecurity PLAINTEXT = new ClientSecurity(null, null, Optional::empty);
+    public static final ClientSecurity PLAINTEXT = new ClientSecurity(null, null, Optional::empty, null);
 
     static final Executor BLOCKING = Tasks.blocking("sasl");
 
@@ -24,10 +28,15 @@ public final class ClientSecurity {
     private final Supplier<Map<String, String>> configs;
     private final SecurityPolicy policy;
     private final Supplier<Optional<ServerTls>> listener;
+    private final Consumer<SslHandler> observer;
     private volatile Loaded loaded;
 
     private ClientSecurity(
-            Supplier<Map<String, String>> configs, SecurityPolicy policy, Supplier<Optional<ServerTls>> listener) {
+            Supplier<Map<String, String>> configs,
+            SecurityPolicy policy,
+            Supplier<Optional<ServerTls>> listener,
+            Consumer<SslHandler> observer) {
+        this.observer = observer;
         this.listener = listener;
         this.configs = configs;
         this.policy = policy;
@@ -53,7 +62,13 @@ public final class ClientSecurity {
 
     /** Loads the configuration for the first connection. If that throws a {@link SecurityFault}, the connection fails and the next one tries again. */
     public static ClientSecurity deferred(Supplier<Map<String, String>> configs, SecurityPolicy policy) {
-        return new ClientSecurity(configs, policy, Optional::empty);
+        return deferred(configs, policy, connection -> {});
+    }
+
+    /** @param observer receives each TLS connection before its handshake */
+    public static ClientSecurity deferred(
+            Supplier<Map<String, String>> configs, SecurityPolicy policy, Consumer<SslHandler> observer) {
+        return new ClientSecurity(configs, policy, Optional::empty, observer);
     }
 
     /**
@@ -62,7 +77,7 @@ public final class ClientSecurity {
      */
     public static ClientSecurity ofListener(
             Supplier<Map<String, String>> configs, SecurityPolicy policy, Supplier<Optional<ServerTls>> listener) {
-        return new ClientSecurity(configs, policy, listener);
+        return new ClientSecurity(configs, policy, listener, connection -> {});
     }
 
     /** @throws SecurityFault if {@code security.protocol} is not a protocol */
@@ -86,15 +101,15 @@ public final class ClientSecurity {
             return ChannelSecurity.PLAINTEXT;
         }
         Loaded now = load();
-        return new ChannelSecurity(now.settings(), now.tls(), now.login());
+        return new ChannelSecurity(now.settings(), now.tls(), now.login(), observer);
     }
 
     private synchronized Loaded load() {
         if (loaded == null) {
             SecuritySettings settings = new SecuritySettings(configs.get(), policy);
-            TlsContext tls = settings.tls()
-                    ? new TlsContext(settings, null, listener.get().orElse(null))
-                    : null;
+            ServerTls own = listener.get().orElse(null);
+            TlsContext tls =
+                    settings.tls() ? new TlsContext(settings, null, own == null ? null : own::acceptedStores) : null;
             try {
                 loaded = new Loaded(
                         settings, tls, settings.sasl() ? new SaslLogin(settings, InstantSource.system()) : null);
@@ -110,12 +125,17 @@ public final class ClientSecurity {
     }
 
     /**
-     * The expiry of the certificates that a new connection would use. It may read files.
+     * The certificates that a new connection would use. It may read files.
      *
      * @throws SecurityFault if the stores cannot be used
      */
-    public CertificateExpiry certificateExpiry() {
-        return prepare().usesTls() ? load().tls().expiry() : CertificateExpiry.NONE;
+    public Certificates certificates() {
+        return prepare().usesTls() ? load().tls().certificates() : Certificates.NONE;
+    }
+
+    /** The chain that a server presents now; empty if the handshake fails. It blocks. */
+    Optional<List<X509Certificate>> chainOf(InetSocketAddress server) {
+        return Optional.ofNullable(load().tls()).flatMap(tls -> TestHandshakes.with(server, tls.newTestClient(), null));
     }
 
     /** A warning about security keys that are set without effect. */

@@ -37,7 +37,7 @@ final class KeyMaterial {
     private static final String INLINE_KEY = SslConfigs.SSL_KEYSTORE_KEY_CONFIG;
     private static final String INLINE_CHAIN = SslConfigs.SSL_KEYSTORE_CERTIFICATE_CHAIN_CONFIG;
 
-    /** The contents of store files, by the key that names each. */
+    /** The contents of store files and of reloaded PEM text, by config key. */
     record Stores(Map<String, ByteBuffer> files) {}
 
     private final SecuritySettings settings;
@@ -138,14 +138,22 @@ final class KeyMaterial {
 
     private List<List<Certificate>> addPemKey(SslContextBuilder builder, String key, byte[] pem, InputStream chain) {
         String text = new String(pem, StandardCharsets.ISO_8859_1);
-        if (text.contains("BEGIN RSA PRIVATE KEY") || text.contains("BEGIN EC PRIVATE KEY")) {
+        if (text.contains("Proc-Type:")) {
             throw new SecurityFault(
                     key
-                            + " has a key that is not in PKCS#8 format; convert it with: openssl pkcs8 -topk8 -nocrypt -in OLD.key -out NEW.key");
+                            + " has an encrypted key that is not in PKCS#8 format; convert it with: openssl pkcs8 -topk8 -v2 aes256 -in OLD.key -out NEW.key");
         }
         InputStream privateKey = blocks(key, pem, "PRIVATE KEY");
         boolean encrypted = text.contains("BEGIN ENCRYPTED PRIVATE KEY");
         try {
+            if (text.contains("BEGIN RSA PRIVATE KEY") || text.contains("BEGIN EC PRIVATE KEY")) {
+                privateKey = Pkcs8.convert(
+                        privateKey,
+                        CertificateFactory.getInstance("X.509")
+                                .generateCertificate(chain)
+                                .getPublicKey());
+                chain.reset();
+            }
             builder.keyManager(chain, privateKey, encrypted ? settings.text(SslConfigs.SSL_KEY_PASSWORD_CONFIG) : null);
             chain.reset();
             return List.of(List.copyOf(CertificateFactory.getInstance("X.509").generateCertificates(chain)));

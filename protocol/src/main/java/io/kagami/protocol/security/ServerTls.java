@@ -1,23 +1,29 @@
 package io.kagami.protocol.security;
 
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.Printable;
 import io.netty.buffer.ByteBufAllocator;
-import io.netty.channel.embedded.EmbeddedChannel;
-import io.netty.handler.codec.DecoderException;
+import io.netty.channel.ChannelHandler;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.handler.ssl.SslProvider;
-import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
-import java.security.GeneralSecurityException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import javax.net.ssl.SSLException;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.apache.kafka.common.config.SslConfigs;
@@ -28,23 +34,49 @@ public final class ServerTls {
     public static final String CLIENT_AUTH = "ssl.client.auth";
     public static final String MAPPING_RULES = "ssl.principal.mapping.rules";
 
-    private static final int HANDSHAKE_ROUNDS = 4;
+    /** The keys that hold PEM text. */
+    public static final List<String> INLINE_STORES = List.of(
+            SslConfigs.SSL_KEYSTORE_KEY_CONFIG,
+            SslConfigs.SSL_KEYSTORE_CERTIFICATE_CHAIN_CONFIG,
+            SslConfigs.SSL_TRUSTSTORE_CERTIFICATES_CONFIG);
 
+    /**
+     * The other nodes that have this listener.
+     *
+     * @param ownHost the host by which they connect to this node; null if they do not
+     * @param superUser tests the user name of a certificate
+     */
+    public record Peers(List<InetSocketAddress> addresses, String ownHost, Predicate<String> superUser) {
+        public static final Peers NONE = new Peers(List.of(), null, user -> false);
+    }
+
+    /** @param awaited the peers because of which new stores are not in use yet */
+    public record Reload(boolean changed, List<InetSocketAddress> awaited) {}
+
+    private record Loaded(KeyMaterial.Stores stores, TlsContext contexts, SslContext server, Set<String> trusted) {
+        Certificates certificates() {
+            return contexts.certificates();
+        }
+    }
+
+    private final SecuritySettings settings;
+    private final Map<String, Supplier<String>> references;
     private final ClientAuth clientAuth;
-    private final TlsContext contexts;
     private final SslPrincipalMapper mapper;
-    private volatile SslContext context;
-    private volatile CertificateExpiry expiry;
-    private volatile KeyMaterial.Stores accepted;
+    private volatile Loaded accepted;
+    /** The usable stores that await the peers, or else the accepted ones. */
+    private volatile Loaded next;
 
     /**
      * Loads and tests the stores.
      *
      * @param configs the listener's ssl.* keys, without their prefix
+     * @param references reads those {@link #INLINE_STORES} again that come from a config provider
      * @throws SecurityFault if no client could connect with these settings
      */
-    public ServerTls(Map<String, String> configs) {
-        SecuritySettings settings = new SecuritySettings(configs, SecurityPolicy.local());
+    public ServerTls(Map<String, String> configs, Map<String, Supplier<String>> references) {
+        this.references = references;
+        settings = new SecuritySettings(configs, SecurityPolicy.local());
         clientAuth = switch (configs.getOrDefault(CLIENT_AUTH, "none").toLowerCase(Locale.ROOT)) {
             case "none" -> ClientAuth.NONE;
             case "requested" -> ClientAuth.OPTIONAL;
@@ -68,90 +100,161 @@ public final class ServerTls {
             throw new SecurityFault(
                     MAPPING_RULES + " must list DEFAULT or RULE:pattern/replacement/[LU]: " + e.getMessage());
         }
-        contexts = new TlsContext(settings, clientAuth, null);
-        reload();
+        accepted = load(read(configs::get));
+        next = accepted;
+    }
+
+    private KeyMaterial.Stores read(Function<String, String> referenced) {
+        Map<String, ByteBuffer> files =
+                new HashMap<>(new KeyMaterial(settings).readStores().files());
+        references
+                .keySet()
+                .forEach(key ->
+                        files.put(key, ByteBuffer.wrap(referenced.apply(key).getBytes(StandardCharsets.UTF_8))));
+        return new KeyMaterial.Stores(files);
+    }
+
+    private Loaded load(KeyMaterial.Stores stores) {
+        TlsContext contexts = new TlsContext(settings, clientAuth, () -> stores);
+        SslContext server = contexts.current();
+        TestHandshakes.requireUsableKey(server);
+        return new Loaded(
+                stores, contexts, server, Set.copyOf(contexts.certificates().trustedFingerprints()));
     }
 
     /**
-     * Reads the store files again, which can block. Returns whether they changed.
+     * Reads the stores again, and uses them unless that would cut this node off from a peer. It blocks.
      *
-     * @throws SecurityFault if they are unusable; the previous context then stays in use
+     * @throws RuntimeException if they are unusable; the previous ones then stay in use
      */
-    public synchronized boolean reload() {
-        SslContext latest = contexts.current();
-        if (latest.equals(context)) {
-            return false;
-        }
-        X509Certificate certificate = testHandshake(latest);
-        if (context != null) {
-            requireValid(certificate);
-        }
-        context = latest;
-        expiry = contexts.expiry();
-        accepted = contexts.stores();
-        return true;
-    }
-
-    /** The stores in use, which a rejected reload does not change. */
-    KeyMaterial.Stores acceptedStores() {
-        return accepted;
-    }
-
-    /** The expiry of the certificates in use, which a rejected reload does not change. */
-    public CertificateExpiry certificateExpiry() {
-        return expiry;
-    }
-
-    private static void requireValid(X509Certificate certificate) {
+    public synchronized Reload reload(Peers peers, Instant now) {
+        Function<String, String> referenced = key -> references.get(key).get();
+        Loaded usable = accepted;
         try {
-            certificate.checkValidity();
-        } catch (GeneralSecurityException e) {
-            throw new SecurityFault(
-                    "the new certificate is not valid now (" + e.getMessage() + "); install a current one");
-        }
-    }
-
-    /** A handshake in memory finds a key that does not fit its certificate or the cipher suites. Trust is for real clients to judge. */
-    private static X509Certificate testHandshake(SslContext candidate) {
-        SslHandler serverSide = candidate.newHandler(ByteBufAllocator.DEFAULT);
-        serverSide.engine().setNeedClientAuth(false);
-        EmbeddedChannel server = new EmbeddedChannel(serverSide);
-        EmbeddedChannel client = new EmbeddedChannel();
-        try {
-            SslHandler clientSide = SslContextBuilder.forClient()
-                    .sslProvider(SslProvider.JDK)
-                    .trustManager(InsecureTrustManagerFactory.INSTANCE)
-                    .endpointIdentificationAlgorithm(null)
-                    .build()
-                    .newHandler(ByteBufAllocator.DEFAULT);
-            clientSide.engine().setEnabledCipherSuites(clientSide.engine().getSupportedCipherSuites());
-            client.pipeline().addLast(clientSide);
-            for (int round = 0; round < HANDSHAKE_ROUNDS; round++) {
-                transfer(client, server);
-                transfer(server, client);
+            KeyMaterial.Stores stores = read(referenced);
+            // If two reads differ, the files were replaced meanwhile and may not belong together.
+            if (stores.equals(accepted.stores()) || !stores.equals(read(referenced))) {
+                return new Reload(false, List.of());
             }
-            return (X509Certificate) clientSide.engine().getSession().getPeerCertificates()[0];
-        } catch (SSLException | DecoderException e) {
-            throw new SecurityFault(
-                    "a test handshake failed (" + Causes.rootMessage(e)
-                            + "); check that the key is RSA or EC, belongs to the first certificate, and fits ssl.cipher.suites");
+            Loaded candidate = stores.equals(next.stores()) ? next : load(stores);
+            requireValid(candidate, now);
+            if (!peers.addresses().isEmpty()) {
+                requireNodeLogin(candidate, peers, now);
+            }
+            usable = candidate;
         } finally {
-            for (EmbeddedChannel channel : List.of(client, server)) {
-                channel.close();
-                channel.releaseOutbound();
+            next = usable;
+        }
+        List<InetSocketAddress> awaited = awaited(peers.addresses());
+        if (awaited.isEmpty()) {
+            accepted = usable;
+        }
+        return new Reload(awaited.isEmpty(), awaited);
+    }
+
+    private void requireValid(Loaded candidate, Instant now) {
+        for (X509Certificate certificate : candidate.certificates().presented().toList()) {
+            if (!Certificates.isValid(certificate, now)
+                    && certificates().presented().noneMatch(certificate::equals)) {
+                throw new SecurityFault("the new certificate "
+                        + Printable.of(certificate.getSubjectX500Principal().getName()) + " is valid only from "
+                        + certificate.getNotBefore().toInstant() + " to "
+                        + certificate.getNotAfter().toInstant() + "; install a current one");
             }
         }
     }
 
-    private static void transfer(EmbeddedChannel from, EmbeddedChannel to) {
-        while (!from.outboundMessages().isEmpty()) {
-            to.writeInbound(from.outboundMessages().remove());
+    /** Nodes have equivalent stores, so one that can no longer log in to itself could not log in to the others. */
+    private void requireNodeLogin(Loaded candidate, Peers peers, Instant now) {
+        Optional<String> before = Optional.empty();
+        try {
+            before = logInToItself(accepted, peers.ownHost());
+        } catch (IOException e) {
+            if (peers.ownHost() == null
+                    || certificates().presented().allMatch(each -> Certificates.isValid(each, now))) {
+                return; // This cluster's stores are not symmetric, so the test says nothing.
+            }
+        }
+        try {
+            Optional<String> user = logInToItself(candidate, peers.ownHost());
+            if (before.filter(peers.superUser()).isPresent()
+                    && user.filter(peers.superUser()).isEmpty()) {
+                throw new SecurityFault("the new certificate logs in as " + Printable.of("User:" + user.orElseThrow())
+                        + ", which is not in super.users; keep the subject, or first add this principal on every node");
+            }
+        } catch (IOException e) {
+            throw new SecurityFault("other nodes would reject the new certificate (" + Causes.rootMessage(e)
+                    + "); it needs its CA in the trust store, the node's advertised host, and the key usage serverAuth"
+                    + (clientAuth == ClientAuth.NONE ? "" : " and clientAuth"));
         }
     }
 
-    /** The caller enforces the handshake timeout. */
-    public SslHandler newHandler(ByteBufAllocator allocator) {
-        SslHandler handler = context.newHandler(allocator);
+    /** Returns the user name, if the listener asks for client certificates. */
+    private Optional<String> logInToItself(Loaded stores, String host) throws IOException {
+        SslHandler client = stores.contexts().newTestClient().newHandler(ByteBufAllocator.DEFAULT, host, -1);
+        if (host == null) {
+            SSLParameters parameters = client.engine().getSSLParameters();
+            parameters.setEndpointIdentificationAlgorithm("");
+            client.engine().setSSLParameters(parameters);
+        }
+        String subject = TestHandshakes.inMemory(client, stores.server().newHandler(ByteBufAllocator.DEFAULT));
+        return clientAuth == ClientAuth.NONE ? Optional.empty() : Optional.of(mapper.getName(subject));
+    }
+
+    /**
+     * A change of CAs waits for every peer that only the accepted stores reach. A peer that is down holds up nothing, but at least one must
+     * confirm the change, so that an isolated node does not make it alone.
+     */
+    private List<InetSocketAddress> awaited(List<InetSocketAddress> peers) {
+        if (next.certificates().keepsCasOf(certificates())) {
+            return List.of();
+        }
+        String query = CaQuery.serverName(next.certificates());
+        List<InetSocketAddress> unconfirmed =
+                peers.stream().filter(peer -> !reaches(next, peer, query)).toList();
+        return unconfirmed.size() == peers.size()
+                ? unconfirmed
+                : unconfirmed.stream()
+                        .filter(peer -> reaches(accepted, peer, null))
+                        .toList();
+    }
+
+    private static boolean reaches(Loaded stores, InetSocketAddress peer, String query) {
+        return TestHandshakes.with(peer, stores.contexts().newTestClient(), query)
+                .isPresent();
+    }
+
+    KeyMaterial.Stores acceptedStores() {
+        return accepted.stores();
+    }
+
+    /** The certificates in use, which a rejected reload does not change. */
+    public Certificates certificates() {
+        return accepted.certificates();
+    }
+
+    /**
+     * The caller enforces the handshake timeout.
+     *
+     * @param forPeers whether other nodes connect. The handler then replaces itself with an {@link SslHandler} after the client's first message.
+     */
+    public ChannelHandler newHandler(ByteBufAllocator allocator, boolean forPeers) {
+        return forPeers
+                ? new CaQuery(cas -> trusting(cas).map(stores -> sslHandler(stores, allocator)))
+                : sslHandler(accepted, allocator);
+    }
+
+    private Optional<Loaded> trusting(List<String> cas) {
+        return cas.isEmpty()
+                ? Optional.of(accepted)
+                : Stream.of(next, accepted)
+                        .filter(stores ->
+                                stores.trusted().isEmpty() || cas.stream().anyMatch(stores.trusted()::contains))
+                        .findFirst();
+    }
+
+    private static SslHandler sslHandler(Loaded stores, ByteBufAllocator allocator) {
+        SslHandler handler = stores.server().newHandler(allocator);
         handler.setHandshakeTimeoutMillis(0);
         return handler;
     }

@@ -4,6 +4,7 @@ import io.kagami.protocol.Causes;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.IdentityCipherSuiteFilter;
+import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -49,15 +50,15 @@ final class TlsContext {
     private SslContext context;
     private KeyMaterial.Stores stores;
     private boolean builtWithoutBoringSsl;
-    private volatile CertificateExpiry expiry = CertificateExpiry.NONE;
+    private volatile Certificates certificates = Certificates.NONE;
     private volatile boolean boringSslRejected;
 
-    /** @param listener the listener whose accepted stores are used; null to read the files */
-    TlsContext(SecuritySettings settings, ClientAuth clientAuth, ServerTls listener) {
+    /** @param source supplies the stores; null to read the files */
+    TlsContext(SecuritySettings settings, ClientAuth clientAuth, Supplier<KeyMaterial.Stores> source) {
         this.clientAuth = clientAuth;
         this.settings = settings;
         KeyMaterial material = new KeyMaterial(settings);
-        this.source = listener == null ? material::readStores : listener::acceptedStores;
+        this.source = source == null ? material::readStores : source;
         Object factory = settings.values().get(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG);
         if (factory != null && factory != DefaultSslEngineFactory.class) {
             throw new SecurityFault(
@@ -77,14 +78,16 @@ final class TlsContext {
         return context;
     }
 
-    /** The stores of the context that {@link #current} returned last. */
-    synchronized KeyMaterial.Stores stores() {
-        return stores;
+    /** A client context for {@link TestHandshakes}. It is new, because a resumed session would show an earlier certificate. */
+    JdkSslContext newTestClient() {
+        TlsContext client = new TlsContext(settings, null, source);
+        client.boringSslRejected = true;
+        return (JdkSslContext) client.current();
     }
 
     /** Applies to the context that {@link #current} returned last. */
-    CertificateExpiry expiry() {
-        return expiry;
+    Certificates certificates() {
+        return certificates;
     }
 
     /** BoringSSL offers fewer algorithms than the JDK, for example no Ed25519. After a broker has rejected a handshake, later connections use the JDK. */
@@ -125,7 +128,8 @@ final class TlsContext {
             SslContext built = builder.build();
             // Cipher suite names are only checked when an engine is created.
             ReferenceCountUtil.release(built.newEngine(ByteBufAllocator.DEFAULT));
-            expiry = CertificateExpiry.of(chains.stream().flatMap(List::stream).toList(), trusted);
+            certificates =
+                    new Certificates(chains.stream().map(Certificates::x509).toList(), Certificates.x509(trusted));
             return built;
         } catch (SSLException | IllegalArgumentException e) {
             throw new SecurityFault("TLS cannot be set up: " + settings.redact(Causes.rootMessage(e))

@@ -12,6 +12,8 @@ public enum FindingKind {
     ACLS,
     /** A broker's heap, coordinator state and other limits. */
     CAPACITY,
+    /** The TLS certificates of the listeners, the mirror and its source. */
+    CERTIFICATE,
     /** Records that compaction has removed on one cluster. */
     COMPACTION,
     /** Topic configs that differ from the source's. */

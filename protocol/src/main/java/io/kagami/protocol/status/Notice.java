@@ -42,6 +42,7 @@ public record Notice(String code, Map<String, String> values) {
             "names",
             "principal",
             "principals",
+            "subject",
             "quotas",
             "resource",
             "resources",

@@ -232,6 +232,11 @@ public enum Remedy {
     CHECK_COORDINATORS(
             "Check the network between the brokers, the ISR of __consumer_offsets and coordinator.state.max.bytes"),
     CHECK_NODE("Check again when the node responds and runs the same release"),
+    RENEW_CERTIFICATE("Renew it, or take it out of the store if nothing uses it"),
+    CHECK_CERTIFICATE_CLOCK("Correct the node's clock, or install a certificate that is valid now"),
+    CORRECT_CERTIFICATE_FILES("Correct the files before the node restarts"),
+    COMPLETE_CA_CHANGE(
+            "Give those nodes the new CA and their certificates from it, or put this node's previous files back. Until then, do not restart this node"),
     FREE_COORDINATOR(
             "Raise the heap or coordinator.state.max.bytes",
             new Destructive("Otherwise delete unused groups and add them to groups.exclude", "loses their offsets")),

@@ -503,6 +503,19 @@ public enum StatusCode {
             "delivery to share groups has stalled, because their coordinators do not store their state: {groups}",
             Remedy.CHECK_COORDINATORS),
     NODE_UNCHECKED("its limits and logs were not checked: {reason}", Remedy.CHECK_NODE),
+    CERTIFICATE_EXPIRED(
+            "the certificate {subject} in the {store} of {owner} expired at {time}", Remedy.RENEW_CERTIFICATE),
+    CERTIFICATE_EXPIRING(
+            "the certificate {subject} in the {store} of {owner} expires at {time}", Remedy.RENEW_CERTIFICATE),
+    CERTIFICATE_NOT_YET_VALID(
+            "the certificate {subject} in the {store} of {owner} is not valid before {time}",
+            Remedy.CHECK_CERTIFICATE_CLOCK),
+    CERTIFICATE_REJECTED("its certificate is rejected, so other nodes cannot open connections to it: {reason}"),
+    CERTIFICATE_FILES_UNUSABLE(
+            "the current certificate files of {owner} are not in use: {reason}", Remedy.CORRECT_CERTIFICATE_FILES),
+    CERTIFICATE_AWAITS_NODES(
+            "the new certificate files of {owner} are not in use yet, because these nodes have other CAs or do not respond: {addresses}",
+            Remedy.COMPLETE_CA_CHANGE),
     SHARDS_NOT_LOADED(
             "the coordinator has not loaded these partitions, so their clients wait and their size is unknown"),
     FINDINGS_OMITTED("{count} more findings of this kind are not listed"),

@@ -133,7 +133,7 @@ public final class InspectionHandler {
         return coordinators
                 .atCoordinator(request.mirror(), coordinator -> coordinator.check(topics, maxLagMs))
                 .thenCombineAsync(
-                        nodes.collect(),
+                        nodes.collectWithControllers(),
                         (checked, reports) -> {
                             List<MirrorFinding> findings = new ArrayList<>(checked.findings());
                             if (!cluster.quorum().problem().isEmpty()) {

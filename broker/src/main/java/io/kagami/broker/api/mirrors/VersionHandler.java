@@ -2,6 +2,8 @@ package io.kagami.broker.api.mirrors;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.broker.check.NodeCheck;
+import io.kagami.broker.check.NodeFinding;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.Brokers;
@@ -22,6 +24,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /** DescribeNodeVersions, version 0. A node that does not respond is a row, never a failure. Thread-safe; nothing blocks. */
@@ -37,10 +40,15 @@ public final class VersionHandler {
     private final NodeCalls calls;
     private final BiFunction<String, ApiMessage, CompletionStage<ApiMessage>> controllers;
     private final NodeVersion own;
+    private final Supplier<List<NodeFinding>> certificates;
 
     /** @param controllers sends a request to the address of a controller listener */
     public VersionHandler(
-            Cluster cluster, NodeCalls calls, BiFunction<String, ApiMessage, CompletionStage<ApiMessage>> controllers) {
+            Cluster cluster,
+            NodeCalls calls,
+            BiFunction<String, ApiMessage, CompletionStage<ApiMessage>> controllers,
+            Supplier<List<NodeFinding>> certificates) {
+        this.certificates = certificates;
         this.cluster = cluster;
         this.calls = calls;
         this.controllers = controllers;
@@ -51,14 +59,18 @@ public final class VersionHandler {
     CompletionStage<NodeVersionsResponse> handle(NodeVersionsRequest request) {
         Brokers brokers = cluster.image().brokers();
         if (request.forwarded() || !brokers.isBroker(cluster.nodeId())) {
-            return completedFuture(new NodeVersionsResponse((short) 0, null, List.of(own)));
+            return completedFuture(new NodeVersionsResponse(
+                    (short) 0,
+                    null,
+                    List.of(own),
+                    NodeCheck.listed(cluster.nodeId(), request.forwarded() ? certificates.get() : List.of())));
         }
         return Tasks.all(brokers.nodes().stream()
                         .map(node -> describe(node)
                                 .exceptionally(failure -> unreachable(node, reason(Causes.of(failure))))
                                 .toCompletableFuture())
                         .toList())
-                .thenApply(nodes -> new NodeVersionsResponse((short) 0, null, nodes));
+                .thenApply(nodes -> new NodeVersionsResponse((short) 0, null, nodes, List.of()));
     }
 
     private CompletionStage<NodeVersion> describe(BrokerImage node) {

@@ -14,6 +14,7 @@ import io.kagami.protocol.MirrorMessages.NodeVersionsRequest;
 import io.kagami.protocol.status.NodeVersion;
 import io.kagami.protocol.status.NodeVersion.State;
 import java.lang.reflect.Proxy;
+import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
@@ -47,7 +48,7 @@ class VersionHandlerTest {
                     case "listen" -> null;
                     default -> throw new AssertionError(method);
                 });
-        VersionHandler handler = new VersionHandler(cluster, new NodeCalls(cluster, null), null);
+        VersionHandler handler = new VersionHandler(cluster, new NodeCalls(cluster, null), null, List::of);
 
         assertThat(handler.handle(new NodeVersionsRequest(false))
                         .toCompletableFuture()

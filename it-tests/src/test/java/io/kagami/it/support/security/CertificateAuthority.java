@@ -15,9 +15,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
@@ -27,7 +29,7 @@ import org.bouncycastle.util.IPAddress;
 
 /** A self-signed CA that issues certificates while a test runs. */
 public final class CertificateAuthority {
-    private static final Duration VALIDITY = Duration.ofDays(7);
+    private static final Duration VALIDITY = Duration.ofDays(90);
 
     private final Path dir;
     private final String name;
@@ -55,6 +57,15 @@ public final class CertificateAuthority {
         return root;
     }
 
+    /** The PEM text that trusts these CAs. */
+    public static String bundle(CertificateAuthority... trusted) throws GeneralSecurityException {
+        StringBuilder pem = new StringBuilder();
+        for (CertificateAuthority ca : trusted) {
+            pem.append(ca.root.certificatePem());
+        }
+        return pem.toString();
+    }
+
     public KeyMaterial issue(String commonName, String... hosts) throws IOException, GeneralSecurityException {
         return leaf(commonName, newKeys(), VALIDITY, hosts);
     }
@@ -70,6 +81,20 @@ public final class CertificateAuthority {
 
     public KeyMaterial issueEd25519(String commonName, String... hosts) throws IOException, GeneralSecurityException {
         return leaf(commonName, KeyPairGenerator.getInstance("Ed25519").generateKeyPair(), VALIDITY, hosts);
+    }
+
+    public KeyMaterial issueEc(String commonName, String... hosts) throws IOException, GeneralSecurityException {
+        return leaf(commonName, KeyPairGenerator.getInstance("EC").generateKeyPair(), VALIDITY, hosts);
+    }
+
+    /** The certificate names its host as the common name, and is not valid for clients. */
+    public KeyMaterial issueForServersOnly(String host) throws IOException, GeneralSecurityException {
+        KeyPair subject = newKeys();
+        return sign(
+                builder(host, subject, VALIDITY)
+                        .addExtension(
+                                Extension.extendedKeyUsage, false, new ExtendedKeyUsage(KeyPurposeId.id_kp_serverAuth)),
+                subject);
     }
 
     private KeyMaterial leaf(String commonName, KeyPair subject, Duration remaining, String... hosts)

@@ -11,6 +11,7 @@ import java.security.cert.X509Certificate;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 
 /** A private key and its certificate, in the formats that Kafka reads. */
 public final class KeyMaterial {
@@ -29,6 +30,13 @@ public final class KeyMaterial {
 
     public String keyPem() {
         return pem("PRIVATE KEY", key.getEncoded());
+    }
+
+    /** In PKCS#1 or SEC1, as cert-manager writes it by default. */
+    public String traditionalKeyPem() throws IOException {
+        return pem(
+                key.getAlgorithm() + " PRIVATE KEY",
+                PrivateKeyInfo.getInstance(key.getEncoded()).getPrivateKey().getOctets());
     }
 
     public String certificatePem() throws GeneralSecurityException {

@@ -1,0 +1,269 @@
+package io.kagami.it.security;
+
+import static io.kagami.it.support.KagamiCluster.SOON;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.BrokerConfigReader;
+import io.kagami.broker.certificate.ListenerCertificates;
+import io.kagami.broker.certificate.MirrorCertificates;
+import io.kagami.broker.check.NodeFinding;
+import io.kagami.it.support.Eventually;
+import io.kagami.it.support.security.CertificateAuthority;
+import io.kagami.it.support.security.KeyMaterial;
+import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.credentials.MirrorCredentials;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.security.Certificates;
+import io.kagami.protocol.security.ClientSecurity;
+import io.kagami.protocol.security.SecurityFault;
+import io.kagami.protocol.security.SecurityPolicy;
+import io.kagami.protocol.security.ServerTls;
+import io.kagami.protocol.status.StatusCode;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Reloads and findings, on listeners that only complete TLS handshakes. */
+class CertificatesTest {
+    private static final String HOST = "localhost";
+
+    @TempDir
+    static Path dir;
+
+    private static CertificateAuthority oldCa;
+    private static CertificateAuthority newCa;
+    private static KeyMaterial oldKey;
+    private static KeyMaterial newKey;
+
+    private final EventLoopGroup io = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+    private final List<Node> nodes = new ArrayList<>();
+
+    @BeforeAll
+    static void issue() throws Exception {
+        oldCa = new CertificateAuthority(dir, "ca");
+        newCa = new CertificateAuthority(dir, "ca");
+        oldKey = oldCa.issue(HOST, HOST);
+        newKey = newCa.issueEc(HOST, HOST);
+    }
+
+    @AfterEach
+    void close() {
+        io.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+    }
+
+    private final class Node {
+        final Path files = Files.createTempDirectory(dir, "node");
+        final BrokerConfig config;
+        final ServerTls tls;
+        final Channel listener;
+        final InetSocketAddress address;
+
+        Node(KeyMaterial key, CertificateAuthority... trusted) throws Exception {
+            write(key, trusted);
+            config = BrokerConfigReader.parse(
+                    List.of(
+                            "log.dirs=" + files,
+                            "listeners=A://127.0.0.1:1,B://127.0.0.1:2",
+                            "listener.security.protocol.map=A:SSL,B:SSL",
+                            "inter.broker.listener.name=A",
+                            "ssl.client.auth=required",
+                            "ssl.keystore.key=${directory:" + files + ":tls.key}",
+                            "ssl.keystore.certificate.chain=${directory:" + files + ":tls.crt}",
+                            "ssl.truststore.location=" + files.resolve("ca.crt")),
+                    "server");
+            tls = config.security().listeners().get(0).openTls(config);
+            listener = new ServerBootstrap()
+                    .group(io)
+                    .channel(NioServerSocketChannel.class)
+                    .childHandler(new ChannelInitializer<>() {
+                        @Override
+                        protected void initChannel(Channel channel) {
+                            channel.pipeline().addLast(tls.newHandler(channel.alloc(), true));
+                        }
+                    })
+                    .bind(HOST, 0)
+                    .sync()
+                    .channel();
+            address = InetSocketAddress.createUnresolved(HOST, ((InetSocketAddress) listener.localAddress()).getPort());
+            nodes.add(this);
+        }
+
+        void write(KeyMaterial key, CertificateAuthority... trusted) throws Exception {
+            Files.writeString(files.resolve("tls.key"), key.traditionalKeyPem());
+            Files.writeString(files.resolve("tls.crt"), key.certificatePem());
+            Files.writeString(files.resolve("ca.crt"), CertificateAuthority.bundle(trusted));
+        }
+
+        ServerTls.Reload swap(KeyMaterial key, CertificateAuthority... trusted) throws Exception {
+            write(key, trusted);
+            return reload();
+        }
+
+        ServerTls.Reload reload() {
+            List<InetSocketAddress> others = nodes.stream()
+                    .filter(node -> !node.equals(this))
+                    .map(node -> node.address)
+                    .toList();
+            return tls.reload(new ServerTls.Peers(others, HOST, ("CN=" + HOST)::equals), Instant.now());
+        }
+    }
+
+    @Test
+    void aNewCaIsUsedOnceEveryNodeHasIt() throws Exception {
+        Node first = new Node(oldKey, oldCa);
+        Node second = new Node(oldKey, oldCa);
+        Node third = new Node(oldKey, oldCa);
+        Certificates before = first.tls.certificates();
+        assertThat(first.reload().changed()).isFalse();
+        assertThat(first.swap(newKey, newCa).awaited()).containsExactly(second.address, third.address);
+        assertThat(second.swap(newKey, newCa).awaited()).containsExactly(third.address);
+        assertThat(first.tls.certificates()).isEqualTo(before);
+        third.write(newKey, newCa);
+        assertThat(List.of(third.reload(), first.reload(), second.reload())).allMatch(ServerTls.Reload::changed);
+        assertThat(first.tls.certificates()).isNotEqualTo(before);
+    }
+
+    @Test
+    void noStepOfARolloverOvertakesAnotherNode() throws Exception {
+        Node fast = new Node(oldKey, oldCa);
+        Node slow = new Node(oldKey, oldCa);
+        assertThat(fast.swap(oldKey, oldCa, newCa).changed()).isTrue();
+        assertThat(fast.swap(newKey, oldCa, newCa).awaited()).containsExactly(slow.address);
+        assertThat(slow.swap(oldKey, oldCa, newCa).changed()).isTrue();
+        assertThat(fast.reload().changed()).isTrue();
+        assertThat(fast.swap(newKey, newCa).awaited()).containsExactly(slow.address);
+        assertThat(slow.swap(newKey, oldCa, newCa).changed()).isTrue();
+        assertThat(fast.reload().changed()).isTrue();
+    }
+
+    @Test
+    void aNodeThatIsDownHoldsUpNothingButAnIsolatedNodeOnlyRenews() throws Exception {
+        Node node = new Node(oldKey, oldCa);
+        new Node(oldKey, oldCa).listener.close().sync();
+        assertThat(node.swap(oldCa.issueEc(HOST, HOST), oldCa).changed()).isTrue();
+        assertThat(node.swap(newKey, newCa).changed()).isFalse();
+        Node restarted = new Node(newKey, newCa);
+        assertThat(node.reload().changed()).isTrue();
+        assertThat(node.tls.certificates()).isEqualTo(restarted.tls.certificates());
+    }
+
+    @Test
+    void aCertificateThatOtherNodesWouldRejectIsNotUsed() throws Exception {
+        Node node = new Node(oldKey, oldCa);
+        Node other = new Node(oldKey, oldCa);
+        for (KeyMaterial unfit : List.of(
+                newKey,
+                oldCa.issueForServersOnly(HOST),
+                oldCa.issueEc(HOST, "elsewhere"),
+                oldCa.issueEc("stranger", HOST),
+                oldCa.issueExpired(HOST, HOST))) {
+            assertThatThrownBy(() -> node.swap(unfit, oldCa)).isInstanceOf(SecurityFault.class);
+            assertThat(node.tls.certificates()).isEqualTo(other.tls.certificates());
+        }
+    }
+
+    @Test
+    void anInvalidCaIsFatalOnlyIfTheChainNeedsIt() throws Exception {
+        CertificateAuthority expired = new CertificateAuthority(dir, "ca", Duration.ofDays(-1));
+        assertThat(new Node(oldKey, oldCa, expired).tls.certificates().problems(Instant.now()))
+                .extracting(Certificates.Problem::fatal)
+                .containsExactly(false);
+        assertThat(new Node(expired.issueEc(HOST), oldCa, expired)
+                        .tls
+                        .certificates()
+                        .problems(Instant.now()))
+                .extracting(Certificates.Problem::fatal)
+                .containsExactly(true);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "-91,2,ERROR,CERTIFICATE_NOT_YET_VALID",
+        "75,0,,",
+        "77,2,WARNING,CERTIFICATE_EXPIRING",
+        "91,2,ERROR,CERTIFICATE_EXPIRED"
+    })
+    void listenersShareTheFindingsOfTheirCertificateAndItsCa(int days, int count, Severity severity, StatusCode code)
+            throws Exception {
+        BrokerConfig config = new Node(oldKey, oldCa).config;
+        try (ListenerCertificates certificates =
+                new ListenerCertificates(config, InstantSource.offset(InstantSource.system(), Duration.ofDays(days)))) {
+            config.security().listeners().forEach(certificates::open);
+            assertThat(certificates.findings())
+                    .hasSize(count)
+                    .allMatch(found ->
+                            found.severity() == severity && found.notice().is(code));
+        }
+    }
+
+    @Test
+    void aMirrorReportsItsOwnCertificateAndTheCurrentOneOfItsSource() throws Exception {
+        Node source = new Node(oldCa.issue("source", Duration.ofDays(1), HOST), oldCa);
+        MirrorCredentials credentials = new MirrorCredentials(
+                new SecurityPolicy.AllowList(List.of(dir), dir.resolve("key"), List.of(), List.of(), List.of()),
+                List.of(),
+                MirrorCredentials.Membership.SINGLE_NODE);
+        Map<String, String> configs =
+                new HashMap<>(oldCa.issue("mirror", Duration.ofDays(5)).keyStore("PEM"));
+        configs.putAll(oldCa.root().trustStore("PEM"));
+        configs.put("security.protocol", "SSL");
+        ClientSecurity security = credentials.security("m", configs);
+        int port = source.address.getPort();
+        Channel connection = new Bootstrap()
+                .group(io)
+                .channel(NioSocketChannel.class)
+                .handler(security.prepare().newTlsHandler(ByteBufAllocator.DEFAULT, HOST, port))
+                .connect(HOST, port)
+                .sync()
+                .channel();
+        InstantSource later = InstantSource.offset(InstantSource.system(), Duration.ofDays(2));
+        try (MirrorCertificates certificates = new MirrorCertificates(credentials, later)) {
+            certificates.follow(List.of(new MirrorSpec("m", null, configs)));
+            Eventually.succeeds(SOON, () -> assertThat(certificates.findings())
+                    .extracting(
+                            NodeFinding::severity,
+                            found -> found.notice().values().get("store"))
+                    .containsExactly(tuple(Severity.WARNING, "key store"), tuple(Severity.ERROR, "source cluster")));
+            source.swap(oldKey, oldCa);
+            Eventually.succeeds(SOON, () -> {
+                credentials.sourceChains().refresh("m", security, later.instant());
+                assertThat(certificates.findings())
+                        .extracting(NodeFinding::severity)
+                        .containsExactly(Severity.WARNING);
+            });
+            assertThat(credentials.sourceChains().of("m"))
+                    .isEqualTo(source.tls.certificates().chains());
+            certificates.follow(List.of());
+            assertThat(certificates.findings()).isEmpty();
+        }
+        connection.close();
+        Eventually.within(SOON).until(() -> credentials.sourceChains().of("m").isEmpty());
+    }
+}

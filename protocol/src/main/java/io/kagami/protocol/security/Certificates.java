@@ -1,0 +1,160 @@
+package io.kagami.protocol.security;
+
+import io.kagami.protocol.status.StatusCode;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.security.cert.Certificate;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Certificate chains, and the CAs that are trusted beside them.
+ *
+ * @param trusted empty if the JVM's trust store applies
+ */
+public record Certificates(List<List<X509Certificate>> chains, List<X509Certificate> trusted) {
+    static final Certificates NONE = new Certificates(List.of(), List.of());
+
+    private static final Duration WARNING_PERIOD = Duration.ofDays(14);
+    private static final int FINGERPRINT_BYTES = 16;
+
+    /**
+     * A certificate that is invalid or expires soon.
+     *
+     * @param fatal whether connections depend on it, and it is invalid
+     */
+    public record Problem(StatusCode code, boolean fatal, boolean inTrustStore, String subject, Instant time) {}
+
+    static List<X509Certificate> x509(List<Certificate> certificates) {
+        return certificates.stream()
+                .filter(X509Certificate.class::isInstance)
+                .map(X509Certificate.class::cast)
+                .toList();
+    }
+
+    public CertificateExpiry expiry() {
+        return new CertificateExpiry(earliest(presented()), earliest(trusted.stream()));
+    }
+
+    private static Optional<Instant> earliest(Stream<X509Certificate> certificates) {
+        return certificates.map(Certificates::end).min(Comparator.naturalOrder());
+    }
+
+    Stream<X509Certificate> presented() {
+        return chains.stream().flatMap(List::stream).distinct();
+    }
+
+    public List<Problem> problems(Instant now) {
+        List<Problem> problems = new ArrayList<>();
+        presented().forEach(certificate -> fault(certificate, now)
+                .ifPresent(code -> problems.add(problem(certificate, code, true, false))));
+        for (X509Certificate ca : trusted) {
+            fault(ca, now).ifPresent(code -> problems.add(problem(ca, code, isNeeded(ca, now), true)));
+        }
+        return problems;
+    }
+
+    /** Bundles often hold expired CAs that nothing uses. */
+    private boolean isNeeded(X509Certificate ca, Instant now) {
+        List<X509Certificate> valid =
+                trusted.stream().filter(other -> isValid(other, now)).toList();
+        return valid.isEmpty()
+                || chains.stream()
+                        .anyMatch(chain ->
+                                anchors(ca, chain) && valid.stream().noneMatch(other -> anchors(other, chain)));
+    }
+
+    private static Problem problem(X509Certificate certificate, StatusCode code, boolean needed, boolean inTrustStore) {
+        String subject = certificate.getSubjectX500Principal().getName();
+        return new Problem(
+                code,
+                needed && code != StatusCode.CERTIFICATE_EXPIRING,
+                inTrustStore,
+                subject.isEmpty() ? "serial=" + certificate.getSerialNumber().toString(16) : subject,
+                code == StatusCode.CERTIFICATE_NOT_YET_VALID ? start(certificate) : end(certificate));
+    }
+
+    private static Optional<StatusCode> fault(X509Certificate certificate, Instant now) {
+        if (!isValid(certificate, now)) {
+            return Optional.of(
+                    now.isAfter(end(certificate))
+                            ? StatusCode.CERTIFICATE_EXPIRED
+                            : StatusCode.CERTIFICATE_NOT_YET_VALID);
+        }
+        return isValid(certificate, now.plus(WARNING_PERIOD))
+                ? Optional.empty()
+                : Optional.of(StatusCode.CERTIFICATE_EXPIRING);
+    }
+
+    static boolean isValid(X509Certificate certificate, Instant at) {
+        return !at.isBefore(start(certificate)) && !at.isAfter(end(certificate));
+    }
+
+    private static Instant start(X509Certificate certificate) {
+        return certificate.getNotBefore().toInstant();
+    }
+
+    private static Instant end(X509Certificate certificate) {
+        return certificate.getNotAfter().toInstant();
+    }
+
+    /** Whether these stores trust every CA of the earlier ones, and their chains still lead to the same CAs. */
+    boolean keepsCasOf(Certificates earlier) {
+        return trustedFingerprints().containsAll(earlier.trustedFingerprints())
+                && fingerprints(issuers()).containsAll(fingerprints(earlier.issuers()));
+    }
+
+    List<String> trustedFingerprints() {
+        return fingerprints(trusted.stream());
+    }
+
+    /** Whoever trusts one of these accepts the chains. */
+    List<String> chainFingerprints() {
+        return fingerprints(Stream.concat(issuers(), presented()));
+    }
+
+    private Stream<X509Certificate> issuers() {
+        return trusted.stream().filter(ca -> chains.stream().anyMatch(chain -> anchors(ca, chain)));
+    }
+
+    private static boolean anchors(X509Certificate ca, List<X509Certificate> chain) {
+        return chain.contains(ca) || chain.stream().anyMatch(certificate -> hasSigned(ca, certificate));
+    }
+
+    private static boolean hasSigned(X509Certificate ca, X509Certificate certificate) {
+        if (!certificate.getIssuerX500Principal().equals(ca.getSubjectX500Principal())) {
+            return false;
+        }
+        try {
+            certificate.verify(ca.getPublicKey());
+            return true;
+        } catch (GeneralSecurityException e) {
+            return false; // It is another CA of the same name.
+        }
+    }
+
+    /** A fingerprint covers only the name and the key, so a CA that is merely extended keeps it. */
+    private static List<String> fingerprints(Stream<X509Certificate> certificates) {
+        try {
+            MessageDigest digest = MessageDigest.getInstance("SHA-256");
+            return certificates
+                    .map(certificate -> {
+                        digest.update(certificate.getSubjectX500Principal().getEncoded());
+                        return HexFormat.of()
+                                .formatHex(
+                                        digest.digest(certificate.getPublicKey().getEncoded()), 0, FINGERPRINT_BYTES);
+                    })
+                    .distinct()
+                    .toList();
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this JVM has no SHA-256", e);
+        }
+    }
+}
