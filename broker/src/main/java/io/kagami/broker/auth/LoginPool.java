@@ -22,6 +22,8 @@ final class LoginPool implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LoginPool.class);
     private static final int QUEUED_BYTES_MAX = 16 << 20;
     private static final int STEP_BYTES = 1024;
+    /** Lets the login's own deadline pass first, which audits the cause. */
+    private static final long GRACE_MS = 200;
     /** A step that ignores its interrupt keeps its thread. No step starts while this many do. */
     private static final int HUNG_MAX = 256;
 
@@ -128,7 +130,7 @@ final class LoginPool implements AutoCloseable {
 
         @Override
         public void run() {
-            Future<?> timeout = Platform.current().schedule(() -> abandon(this), timeoutMs);
+            Future<?> timeout = Platform.current().schedule(() -> abandon(this), timeoutMs + GRACE_MS);
             try {
                 Thread.currentThread().setContextClassLoader(classLoader);
                 result.complete(action.get());

@@ -113,9 +113,9 @@ class ClusterNetworkTest {
                 "ssl.keystore.password=secret",
                 "ssl.truststore.location=" + dir.resolve("node.p12"),
                 "ssl.truststore.password=secret",
-                "ssl.client.auth=required",
-                "sasl.enabled.mechanisms=PLAIN",
-                login("hunter2"),
+                protocol.equals("SSL")
+                        ? "ssl.client.auth=required"
+                        : "sasl.enabled.mechanisms=PLAIN\n" + login("hunter2"),
                 AUTHORIZER,
                 "super.users=User:node;User:CN=node");
     }
@@ -459,7 +459,7 @@ class ClusterNetworkTest {
         assertThat(node(2, taken).address()).isEmpty();
         assertThatThrownBy(() -> node(3, taken, joining)).hasMessageContaining("the port is in use");
 
-        String noLogin = secured("SASL_SSL").replace("username=", "name=");
+        String noLogin = secured("SASL_SSL").replace("username=", "user_other=");
         assertThat(node(4, noLogin).address()).isEmpty();
         assertThatThrownBy(() -> node(5, noLogin, joining))
                 .isInstanceOf(ConfigFault.class)

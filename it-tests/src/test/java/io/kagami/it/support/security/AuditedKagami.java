@@ -51,8 +51,11 @@ public final class AuditedKagami implements AutoCloseable {
     /** The distribution's logging configuration with every logger that is not OFF raised to TRACE. */
     static Path traceLogging(Path dir) throws IOException {
         String shipped = Checkout.read(Checkout.distribution().resolve("conf/logback.xml"));
+        // Strimzi's debug lines have the stack trace of each refused login, which would be taken for a bug.
         return Files.writeString(
-                dir.resolve("logback.xml"), shipped.replaceAll("level=\"(INFO|WARN)\"", "level=\"TRACE\""));
+                dir.resolve("logback.xml"),
+                shipped.replaceAll("level=\"(INFO|WARN)\"", "level=\"TRACE\"")
+                        .replace("<root", "<logger name=\"io.strimzi\" level=\"INFO\"/><root"));
     }
 
     public KagamiProcess process() {
