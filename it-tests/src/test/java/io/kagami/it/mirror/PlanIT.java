@@ -68,7 +68,10 @@ class PlanIT {
                             "4 problems")
                     .containsPattern("healthy +CREATE");
 
-            TestAcls.create(source.admin(), "ALLOW mirror DESCRIBE CLUSTER kafka-cluster");
+            TestAcls.create(
+                    source.admin(),
+                    "ALLOW mirror DESCRIBE CLUSTER kafka-cluster",
+                    "ALLOW mirror DESCRIBE_CONFIGS CLUSTER kafka-cluster");
             source.awaitMetadata();
             assertThat(kagami.mirrors((plan + "healthy").split(" ")).ok().out())
                     .contains("No problems found.")
