@@ -27,10 +27,10 @@ public record Notice(String code, Map<String, String> values) {
     public static final String CAUSE = "cause";
 
     /** These values are one foreign word, as it was received. Sentences quote it. */
-    private static final Set<String> WORDS = Set.of("config", "value", "clusterId", "pinnedId");
+    private static final Set<String> WORDS = Set.of("config", "clusterId", "pinnedId");
 
     /** Beside a {@code config}, these are its values. */
-    private static final Set<String> CONFIG_VALUES = Set.of("source", "destination");
+    private static final Set<String> CONFIG_VALUES = Set.of("source", "destination", "value");
 
     /** These values list names that {@link Printable#of} has quoted. */
     private static final Set<String> NAMES = Set.of(
@@ -46,6 +46,9 @@ public record Notice(String code, Map<String, String> values) {
             "quotas",
             "resource",
             "resources",
+            "rights",
+            "sourceValue",
+            "value",
             "transactionalIds",
             "user",
             "users",
@@ -86,17 +89,18 @@ public record Notice(String code, Map<String, String> values) {
     /** The values for programs: names have no quotes. A value that is a sentence keeps them. */
     public Map<String, String> rawValues() {
         Map<String, String> raw = new TreeMap<>(values);
-        raw.replaceAll((name, value) -> NAMES.contains(name) ? Printable.unquoted(value) : value);
+        raw.replaceAll((name, value) -> NAMES.contains(name) && !isWord(name) ? Printable.unquoted(value) : value);
         return raw;
     }
 
     private Map<String, String> quotedValues() {
         Map<String, String> quoted = new TreeMap<>(values);
-        quoted.replaceAll(
-                (name, value) -> WORDS.contains(name) || (CONFIG_VALUES.contains(name) && values.containsKey("config"))
-                        ? Printable.quoted(value)
-                        : value);
+        quoted.replaceAll((name, value) -> isWord(name) ? Printable.quoted(value) : value);
         return quoted;
+    }
+
+    private boolean isWord(String name) {
+        return WORDS.contains(name) || (CONFIG_VALUES.contains(name) && values.containsKey("config"));
     }
 
     public boolean is(StatusCode other) {

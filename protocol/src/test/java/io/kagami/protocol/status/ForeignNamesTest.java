@@ -20,6 +20,9 @@ class ForeignNamesTest {
         assertThat(groups.rawValues()).containsEntry("groups", "plain (the source's), " + name + ", " + name);
         assertThat(config.text()).contains(printed);
         assertThat(config.rawValues()).containsEntry("source", name);
+        Notice setting = StatusCode.LOGIN_SETTING_DIFFERS.of("APPS", "key", printed, printed);
+        assertThat(setting.text()).contains("key=" + printed);
+        assertThat(setting.rawValues()).containsEntry("value", name).containsEntry("sourceValue", name);
         assertThat(Printable.logValue(name)).doesNotContain("`");
     }
 
