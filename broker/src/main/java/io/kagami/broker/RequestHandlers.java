@@ -27,8 +27,10 @@ import io.kagami.broker.api.security.SecurityApis;
 import io.kagami.broker.api.share.ShareApis;
 import io.kagami.broker.audit.SecurityWriter;
 import io.kagami.broker.auth.BrokerSecurity;
+import io.kagami.broker.auth.ListenerOffers;
 import io.kagami.broker.certificate.ListenerCertificates;
 import io.kagami.broker.certificate.MirrorCertificates;
+import io.kagami.broker.check.LoginOffers;
 import io.kagami.broker.check.NodeCapacity;
 import io.kagami.broker.check.NodeCheck;
 import io.kagami.broker.check.NodeFindings;
@@ -80,6 +82,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Starts the coordinators, the mirrors and the scrub of a node whose partitions are open, and connects each API to its handler. */
@@ -200,6 +203,9 @@ final class RequestHandlers {
                 new QuotasPort(securityWriter),
                 metadataOptions);
         NodeCheck nodes = nodeCheck(calls, groups);
+        ListenerOffers offers =
+                new ListenerOffers(config, security, node.clocks().wall());
+        calls.serve(LoginOffers.class, key -> () -> CompletableFuture.completedFuture(offers.list()));
         started.add("retained segments", new RetainLoop(shards, storage.logs().newRetainedSegments()))
                 .start();
         BrokerMirrors mirrors = started.add(

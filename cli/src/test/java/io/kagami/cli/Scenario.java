@@ -323,7 +323,7 @@ final class Scenario {
         }
         int total = partitions.values().stream().mapToInt(Integer::intValue).sum();
         return new CheckClusterMirrorResponse(
-                OK, null, partitions.size(), total, dead ? -1 : 0, findings, offsetsAgeMs(), cut(), stored());
+                OK, null, partitions.size(), total, dead ? -1 : 0, findings, offsetsAgeMs(), cut(), stored(), null);
     }
 
     private TopicResult forecast(String topic) {

@@ -715,6 +715,7 @@ public final class MirrorMessages {
      * @param offsetsAgeMs since the group offsets were last synced; -1 if that is unknown, null if the mirror syncs none
      * @param cut null if the mirror keeps none
      * @param failover null if the mirror stores none
+     * @param logins null if they were not checked
      */
     public record CheckClusterMirrorResponse(
             short errorCode,
@@ -725,7 +726,8 @@ public final class MirrorMessages {
             List<MirrorFinding> findings,
             @Tag(0) Long offsetsAgeMs,
             @Tag(1) CutStatus cut,
-            @Tag(2) StoredFailover failover)
+            @Tag(2) StoredFailover failover,
+            @Tag(3) LoginReport logins)
             implements ResponseBody {
         public CheckClusterMirrorResponse(
                 short errorCode,
@@ -736,7 +738,7 @@ public final class MirrorMessages {
                 List<MirrorFinding> findings,
                 Long offsetsAgeMs,
                 CutStatus cut) {
-            this(errorCode, errorMessage, topics, partitions, lagMs, findings, offsetsAgeMs, cut, null);
+            this(errorCode, errorMessage, topics, partitions, lagMs, findings, offsetsAgeMs, cut, null, null);
         }
 
         public CheckClusterMirrorResponse(
@@ -752,7 +754,29 @@ public final class MirrorMessages {
 
         public CheckClusterMirrorResponse with(String otherMessage, List<MirrorFinding> otherFindings) {
             return new CheckClusterMirrorResponse(
-                    errorCode, otherMessage, topics, partitions, lagMs, otherFindings, offsetsAgeMs, cut, failover);
+                    errorCode,
+                    otherMessage,
+                    topics,
+                    partitions,
+                    lagMs,
+                    otherFindings,
+                    offsetsAgeMs,
+                    cut,
+                    failover,
+                    logins);
+        }
+
+        /** Replaces the findings of the previous report with those of this one, and adds the others. */
+        public CheckClusterMirrorResponse withLogins(LoginReport report, List<MirrorFinding> others) {
+            List<MirrorFinding> all = new ArrayList<>(findings);
+            if (logins != null) {
+                logins.findings()
+                        .forEach(old -> all.removeIf(finding -> old.notice().equals(finding.notice())));
+            }
+            all.addAll(report.findings());
+            all.addAll(others);
+            return new CheckClusterMirrorResponse(
+                    errorCode, errorMessage, topics, partitions, lagMs, all, offsetsAgeMs, cut, failover, report);
         }
     }
 

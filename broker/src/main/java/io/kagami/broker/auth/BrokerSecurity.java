@@ -124,6 +124,10 @@ public final class BrokerSecurity implements AutoCloseable {
         return certificates.tls(listener);
     }
 
+    Map<String, Map<String, String>> scramUsers() {
+        return credentials.users();
+    }
+
     public Optional<Authorizer> authorizer() {
         return authorizer;
     }

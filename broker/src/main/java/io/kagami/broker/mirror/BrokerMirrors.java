@@ -8,6 +8,7 @@ import io.kagami.broker.api.mirrors.PushHandler;
 import io.kagami.broker.api.mirrors.ScrubHandler;
 import io.kagami.broker.api.mirrors.StateHandler;
 import io.kagami.broker.api.mirrors.VersionHandler;
+import io.kagami.broker.check.LoginCheck;
 import io.kagami.broker.check.NodeCheck;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.InternalTopic;
@@ -80,6 +81,7 @@ public final class BrokerMirrors implements AutoCloseable {
             int statePartitions, int stateReplicas, Supplier<EngineOptions> engine, MirrorCredentials credentials) {}
 
     private final Cluster cluster;
+    private final InstantSource clock;
     private final Partitions partitions;
     private final NodeCalls calls;
     private final Executor later;
@@ -119,6 +121,7 @@ public final class BrokerMirrors implements AutoCloseable {
         states.start();
         this.ledger = new LedgerStore(node, ledgerTopic, nodes, registry);
         ledger.start();
+        this.clock = node.clock();
         this.changes = new MirrorChanges(cluster, node.clock(), later);
         this.local = new LocalBroker(cluster, partitions, salvage, changes);
         this.pushes = new ClusterPushes(cluster, partitions, calls);
@@ -315,6 +318,7 @@ public final class BrokerMirrors implements AutoCloseable {
                         admission,
                         partitions::fullDisks,
                         nodes,
+                        new LoginCheck(cluster, calls, engine, clock),
                         scrubs,
                         verifications::verify),
                 new LedgerHandler(cluster, ledger),

@@ -14,9 +14,11 @@ import java.io.PrintWriter;
 import java.math.BigInteger;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** A properties file of the Java client or of librdkafka, as given to {@code --command-config}. */
@@ -25,8 +27,10 @@ public final class ClientConfig {
 
     private final Map<String, String> values;
     private final ClientSecurity security;
+    private final String group;
 
-    private ClientConfig(Map<String, String> values, ClientSecurity security) {
+    private ClientConfig(Map<String, String> values, ClientSecurity security, String group) {
+        this.group = group;
         this.values = values;
         this.security = security;
     }
@@ -37,14 +41,25 @@ public final class ClientConfig {
      */
     public static ClientConfig read(Path file, PrintWriter warnings) {
         if (file == null) {
-            return new ClientConfig(Map.of(), ClientSecurity.PLAINTEXT);
+            return new ClientConfig(Map.of(), ClientSecurity.PLAINTEXT, "");
         }
+        return read(file, warnings, key -> true);
+    }
+
+    /** As {@link #read}, but skips the keys that do not concern the login, because an application has keys of its own. */
+    public static ClientConfig ofApplication(Path file, PrintWriter warnings) {
+        return read(file, warnings, key -> key.matches("(?i)bootstrap\\.servers|(.*\\.)?(ssl|sasl|security)\\..*"));
+    }
+
+    private static ClientConfig read(Path file, PrintWriter warnings, Predicate<String> relevant) {
         Set<String> known = SecurityKeys.names();
         known.addAll(List.of("bootstrap.servers", "client.id", REQUEST_TIMEOUT));
         ClientFile client =
                 new ClientFile(PropertiesSyntax.ofClient(TextFile.read(file), file.toString()), Map.of(), false);
         client.warnings().forEach(warning -> warnings.println("Warning: " + warning));
-        KeyReview keys = KeyReview.ofClient(client.values(), known);
+        Map<String, String> given = new LinkedHashMap<>(client.values());
+        given.keySet().removeIf(relevant.negate());
+        KeyReview keys = KeyReview.ofClient(given, known);
         List<String> problems = new ArrayList<>(client.errors());
         problems.addAll(keys.errors());
         String timeout = keys.accepted().getOrDefault(REQUEST_TIMEOUT, "1");
@@ -66,12 +81,17 @@ public final class ClientConfig {
         }
         Stream.concat(keys.warnings().stream(), security.warning().stream())
                 .forEach(warning -> warnings.println("Warning: " + file + ": " + warning));
-        return new ClientConfig(keys.accepted(), security);
+        return new ClientConfig(keys.accepted(), security, client.values().getOrDefault("group.id", ""));
     }
 
     /** The keys that have an effect. Values may be secrets. */
     public Map<String, String> values() {
         return values;
+    }
+
+    /** The {@code group.id}, or an empty string. */
+    public String group() {
+        return group;
     }
 
     public ClientSecurity security() {

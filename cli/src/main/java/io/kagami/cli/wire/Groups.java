@@ -24,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -136,6 +137,23 @@ public final class Groups {
             }
         }
         return offsets;
+    }
+
+    /** The operations that the client may perform on a group, which need not exist, as a bit field. */
+    public int authorizedOperations(String group) {
+        try {
+            Result<Integer> result = onCoordinator(
+                            group, node -> wire.call(node, GroupCalls.authorizedOperations(List.of(group))))
+                    .get(group);
+            return result.error() == Errors.GROUP_AUTHORIZATION_FAILED
+                    ? 0
+                    : wire.value(result, "Cannot describe group " + Printable.of(group));
+        } catch (Refused e) {
+            if (e.getCause() instanceof GroupAuthorizationException) {
+                return 0;
+            }
+            throw e;
+        }
     }
 
     /** Throws unless the group, of any type, is empty or does not exist. */

@@ -36,6 +36,7 @@ import io.kagami.mirror.coordinator.tail.Tails;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.acl.SourceLogins;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.stop.OffsetGap;
@@ -70,6 +71,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -363,6 +365,17 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                         maxLagMs,
                         response)
                 .begin());
+    }
+
+    @Override
+    public CompletionStage<Optional<SourceLogins>> logins(TopicRequest request) {
+        List<String> topics = TopicSelection.withPushes(mirror, request.topics(), request.exclude()).topics().stream()
+                .filter(topic -> topic.role().isMirrored())
+                .map(LocalTopic::name)
+                .toList();
+        return topics.isEmpty()
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : syncs.accounts().read(topics).thenApply(Optional::of);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.kagami.mirror.peer;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.acl.SourceLogins;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -18,6 +19,7 @@ import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.status.Notice;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
@@ -55,6 +57,9 @@ public interface CoordinatorCalls {
     CompletionStage<PlanClusterMirrorResponse> plan(TopicRequest start);
 
     CompletionStage<CheckClusterMirrorResponse> check(TopicRequest topics, long maxLagMs);
+
+    /** Empty if no selected topic is mirrored. Requires format version 9. */
+    CompletionStage<Optional<SourceLogins>> logins(TopicRequest topics);
 
     CompletionStage<VerifyMirrorTopicsResponse> verify(TopicRequest topics);
 

@@ -8,9 +8,11 @@ import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.UnsupportedApi;
 import io.kagami.protocol.client.admin.Call;
 import io.kagami.protocol.client.admin.ClientQuota;
+import io.kagami.protocol.client.admin.ConfigCalls;
+import io.kagami.protocol.client.admin.ConfigEntry;
 import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.client.admin.SecurityCalls;
-import java.util.ArrayList;
+import io.kagami.protocol.security.LoginMethod;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,10 +22,8 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Lists the ACLs and SCRAM users of the source. Both need DESCRIBE on its cluster. Used on the mirror's loop only. */
+/** Lists the ACLs, SCRAM users and listeners of the source. Used on the mirror's loop only. */
 public record SourceSecurity(SourceCluster source) {
-
-    public record Credential(String user, String mechanism) {}
 
     /** Passes empty if the source has no authorizer. The cluster ID is checked first, so another cluster's ACLs are never taken. */
     public void acls(Consumer<Optional<SourceAcls>> ok, Consumer<Throwable> failed) {
@@ -105,23 +105,48 @@ public record SourceSecurity(SourceCluster source) {
                         || found.topicId().equals(topic.sourceTopicId()));
     }
 
-    /** Fails with UnsupportedVersionException before Kafka 2.7, which cannot list them. */
-    public void credentials(Consumer<List<Credential>> ok, Consumer<Throwable> failed) {
-        send(
-                SecurityCalls.scramUsers(),
-                Errors.UNSUPPORTED_VERSION,
-                result -> {
-                    if (!result.ok()) {
-                        failed.accept(result.error().exception());
-                        return;
-                    }
-                    List<Credential> credentials = new ArrayList<>();
-                    result.value()
-                            .forEach((user, mechanisms) ->
-                                    mechanisms.forEach(mechanism -> credentials.add(new Credential(user, mechanism))));
-                    ok.accept(credentials);
+    /** Fails with UnsupportedVersionException before Kafka 2.7, which cannot list them. The caller has verified the cluster ID. */
+    public void credentials(Consumer<Map<String, List<String>>> ok, Consumer<Throwable> failed) {
+        send(SecurityCalls.scramUsers(), Errors.UNSUPPORTED_VERSION, result -> unwrap(result, ok, failed), failed);
+    }
+
+    /** Reads the configs of one broker, which needs DESCRIBE_CONFIGS on the cluster. Passes an empty list if the broker hides its listeners. */
+    public void loginMethods(Consumer<List<LoginMethod>> ok, Consumer<Throwable> failed) {
+        source.metadata(
+                List.of(),
+                verified -> {
+                    int node = verified.nodes().keySet().stream()
+                            .min(Integer::compare)
+                            .orElse(-1);
+                    String name = Integer.toString(node);
+                    source.send(
+                            node,
+                            ConfigCalls.describe(ConfigCalls.BROKER, List.of(name), null),
+                            results -> unwrap(results.get(name), configs -> ok.accept(methods(node, configs)), failed),
+                            failed);
                 },
                 failed);
+    }
+
+    /** Kafka hides the values of some prefixed keys. A hidden handler is still known to exist. */
+    private static List<LoginMethod> methods(int node, List<ConfigEntry> configs) {
+        Map<String, String> values = ConfigEntry.values(configs);
+        for (ConfigEntry config : configs) {
+            if (config.sensitive() && config.name().endsWith(LoginMethod.HANDLER)) {
+                values.put(config.name(), "hidden");
+            } else if (config.sensitive() && config.name().endsWith("sasl.enabled.mechanisms")) {
+                return List.of();
+            }
+        }
+        return LoginMethod.of(node, values);
+    }
+
+    private static <V> void unwrap(Result<V> result, Consumer<V> ok, Consumer<Throwable> failed) {
+        if (result.ok()) {
+            ok.accept(result.value());
+        } else {
+            failed.accept(result.error().exception());
+        }
     }
 
     private <V> void send(

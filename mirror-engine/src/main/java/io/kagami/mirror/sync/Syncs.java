@@ -17,6 +17,7 @@ import io.kagami.mirror.status.FinalLog;
 import io.kagami.mirror.sync.acls.AccessReport;
 import io.kagami.mirror.sync.acls.AclGate;
 import io.kagami.mirror.sync.acls.AclSync;
+import io.kagami.mirror.sync.acls.SourceAccounts;
 import io.kagami.mirror.sync.configs.AcceptancePreview;
 import io.kagami.mirror.sync.configs.ConfigSync;
 import io.kagami.mirror.sync.configs.GroupConfigSync;
@@ -257,6 +258,10 @@ public final class Syncs {
 
     public AclGate aclGate() {
         return acls;
+    }
+
+    public SourceAccounts accounts() {
+        return acls.accounts();
     }
 
     private void syncConfigs() {

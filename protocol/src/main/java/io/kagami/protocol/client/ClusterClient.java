@@ -1,6 +1,8 @@
 package io.kagami.protocol.client;
 
+import io.kagami.protocol.security.ClientName;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.ApiMessage;
 
@@ -35,6 +37,11 @@ public interface ClusterClient extends AutoCloseable {
     /** Whether {@link #send} and {@link #connect} know where that broker is. */
     default boolean knows(int nodeId) {
         return lastMetadata() != null && lastMetadata().node(nodeId).isPresent();
+    }
+
+    /** The name that the client has presented, if it is known. */
+    default Optional<ClientName> name() {
+        return Optional.empty();
     }
 
     /** Coordinator of a group (key type 0) or transactional id (1). */

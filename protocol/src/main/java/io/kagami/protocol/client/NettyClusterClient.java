@@ -3,6 +3,7 @@ package io.kagami.protocol.client;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.codec.MalformedFrame;
 import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.security.ClientName;
 import io.netty.channel.EventLoopGroup;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -12,6 +13,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -67,6 +69,11 @@ public final class NettyClusterClient implements ClusterClient {
                 .exceptionallyCompose(error -> Causes.of(error) instanceof RebootstrapRequiredException
                         ? onAny(call, true)
                         : CompletableFuture.failedFuture(error));
+    }
+
+    @Override
+    public Optional<ClientName> name() {
+        return options.security().name();
     }
 
     /** Returns the error to report. */

@@ -30,6 +30,7 @@ public final class ClientSecurity {
     private final Supplier<Optional<ServerTls>> listener;
     private final Consumer<SslHandler> observer;
     private volatile Loaded loaded;
+    private volatile ClientName certified = ClientName.ANONYMOUS;
 
     private ClientSecurity(
             Supplier<Map<String, String>> configs,
@@ -101,7 +102,24 @@ public final class ClientSecurity {
             return ChannelSecurity.PLAINTEXT;
         }
         Loaded now = load();
-        return new ChannelSecurity(now.settings(), now.tls(), now.login(), observer);
+        return new ChannelSecurity(now.settings(), now.tls(), now.login(), observer.andThen(this::recordSubject));
+    }
+
+    private void recordSubject(SslHandler handler) {
+        handler.handshakeFuture().addListener(handshake -> {
+            if (handshake.isSuccess()) {
+                Optional.ofNullable(handler.engine().getSession().getLocalPrincipal())
+                        .ifPresent(subject -> certified = new ClientName(subject.getName(), true));
+            }
+        });
+    }
+
+    /** The name that the connections so far have presented; empty if the mechanism has revealed none. It does not block. */
+    public Optional<ClientName> name() {
+        Loaded now = loaded;
+        return now == null || now.login() == null
+                ? Optional.of(certified)
+                : now.login().user().map(user -> new ClientName(user, false));
     }
 
     private synchronized Loaded load() {

@@ -4,10 +4,13 @@ import io.kagami.protocol.Causes;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import javax.security.auth.Subject;
 import javax.security.auth.kerberos.KerberosTicket;
 import javax.security.auth.login.LoginException;
@@ -60,6 +63,7 @@ final class SaslLogin {
     private final ReentrantLock lock = new ReentrantLock();
     private Session session;
     private volatile boolean rejected;
+    private volatile String issuedTo;
 
     /** Validates the settings; contacts nobody. */
     SaslLogin(SecuritySettings settings, InstantSource clock) {
@@ -213,12 +217,31 @@ final class SaslLogin {
         }
         long nowMs = clock.millis();
         long expiresAtMs = expiresAtMs(login.subject());
+        issuedTo = issuedTo(login.subject());
         double window = (Double) settings.values()
                 .get(
                         mechanism.equals(GSSAPI)
                                 ? SaslConfigs.SASL_KERBEROS_TICKET_RENEW_WINDOW_FACTOR
                                 : SaslConfigs.SASL_LOGIN_REFRESH_WINDOW_FACTOR);
         return new Session(login, handler, (long) (nowMs + (expiresAtMs - nowMs) * window), expiresAtMs);
+    }
+
+    /** The user of the last token or ticket, or else of the JAAS entry. */
+    Optional<String> user() {
+        return Optional.ofNullable(issuedTo)
+                .or(() -> Optional.ofNullable(settings.jaas()).map(jaas -> jaas.option("username")));
+    }
+
+    /** A Kerberos name is shortened as by Kafka's default rule. */
+    private static String issuedTo(Subject subject) {
+        return Stream.concat(
+                        subject.getPrivateCredentials(OAuthBearerToken.class).stream()
+                                .map(OAuthBearerToken::principalName),
+                        subject.getPrivateCredentials(KerberosTicket.class).stream()
+                                .map(ticket -> ticket.getClient().getName().split("[/@]", 2)[0]))
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null);
     }
 
     private static long expiresAtMs(Subject subject) {

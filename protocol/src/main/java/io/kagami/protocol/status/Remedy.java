@@ -126,11 +126,12 @@ public enum Remedy {
     UNLOCK_TOPICS("Repair the sync, or delete each topic's DENY for User:* with `kagami acls remove ...`"),
     CREATE_CREDENTIALS(
             "Import them, create them with `kagami users create ...`, or list them in the mirror's logins.exclude"),
-    DELETE_CREDENTIALS("Delete them, import the users with --prune, or list them in the mirror's logins.exclude"),
+    DELETE_CREDENTIALS(
+            "List those that are intended in the mirror's logins.exclude. An import with --prune or the users command revokes the others"),
     OFFER_LOGIN(
             "Set listeners, sasl.enabled.mechanisms and ssl.client.auth on every node, or list the principals in the mirror's logins.exclude"),
     ADD_LOGIN(
-            "Add their users, mechanism or mapping rules. If they are unused, delete their ACLs or list them in the mirror's logins.exclude"),
+            "Add their users, mechanism or mapping rules. If they are unused, list them in the mirror's logins.exclude"),
     GRANT_RIGHTS("Sync or create the ACLs, and compare the mapping rules and super.users of both clusters"),
     TRY_LOGIN("Repeat the check with --as and the application's client file"),
     AWAIT_REPAIR(

@@ -409,7 +409,7 @@ public enum StatusCode {
             "{file} works on listener {listeners} only; name the application's listener with --listener"),
     CLIENT_RIGHTS_MISSING("{file} has these rights on the source only: {rights}", Remedy.GRANT_RIGHTS),
     CLIENT_RIGHTS_EXTRA("{file} has these rights on the destination only: {rights}"),
-    CLIENT_NOT_COMPARED("the rights of {file} are not compared: {reason}"),
+    CLIENT_NOT_COMPARED("{file} is tried on the destination, but its rights are not compared: {reason}"),
     CREDENTIALS_UNKNOWN("the source's SCRAM users cannot be listed: {reason}"),
 
     // Findings of a plan

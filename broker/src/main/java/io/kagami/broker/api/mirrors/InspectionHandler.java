@@ -1,5 +1,6 @@
 package io.kagami.broker.api.mirrors;
 
+import io.kagami.broker.check.LoginCheck;
 import io.kagami.broker.check.NodeCheck;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.QuorumHealth;
@@ -58,6 +59,7 @@ public final class InspectionHandler {
     private final ConfigAdmission admission;
     private final Supplier<FullDisks> fullDisks;
     private final NodeCheck nodes;
+    private final LoginCheck logins;
     private final ScrubHandler scrubs;
     private final Function<VerifyMirrorRecordsRequest, CompletionStage<VerifyMirrorRecordsResponse>> records;
 
@@ -69,6 +71,7 @@ public final class InspectionHandler {
             ConfigAdmission admission,
             Supplier<FullDisks> fullDisks,
             NodeCheck nodes,
+            LoginCheck logins,
             ScrubHandler scrubs,
             Function<VerifyMirrorRecordsRequest, CompletionStage<VerifyMirrorRecordsResponse>> records) {
         this.cluster = cluster;
@@ -78,6 +81,7 @@ public final class InspectionHandler {
         this.admission = admission;
         this.fullDisks = fullDisks;
         this.nodes = nodes;
+        this.logins = logins;
         this.scrubs = scrubs;
         this.records = records;
     }
@@ -130,8 +134,9 @@ public final class InspectionHandler {
                     Errors.INVALID_REQUEST.code(), "A check needs a maxLagMs of 0 or more, and takes no other option.");
         }
         TopicRequest topics = selection(request);
-        return coordinators
-                .atCoordinator(request.mirror(), coordinator -> coordinator.check(topics, maxLagMs))
+        CompletionStage<CheckClusterMirrorResponse> check =
+                coordinators.atCoordinator(request.mirror(), coordinator -> coordinator.check(topics, maxLagMs));
+        return logins.addTo(check, request.mirror(), topics, SELECTION)
                 .thenCombineAsync(
                         nodes.collectWithControllers(),
                         (checked, reports) -> {

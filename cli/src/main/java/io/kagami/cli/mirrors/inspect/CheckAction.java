@@ -1,6 +1,7 @@
 package io.kagami.cli.mirrors.inspect;
 
 import io.kagami.cli.Shell;
+import io.kagami.cli.connection.ClientConfig;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.MirrorAction;
 import io.kagami.cli.mirrors.report.MirrorRows;
@@ -13,22 +14,31 @@ import io.kagami.cli.view.Json;
 import io.kagami.cli.view.MirrorSummary;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
+import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.LoginReport;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.client.HostPort;
+import io.kagami.protocol.security.LoginMethod;
+import io.kagami.protocol.status.TopicSummary;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 
 /** {@code kagami mirrors check}: whether a mirror is ready for a failover. */
@@ -36,7 +46,7 @@ import picocli.CommandLine.Parameters;
         name = "check",
         customSynopsis = "kagami mirrors check NAME [OPTIONS]",
         description = {"Exit with 0 only if the mirror is ready for failover."},
-        footer = {"  kagami mirrors check prod --max-lag 10"})
+        footer = {"  kagami mirrors check prod --max-lag 10", "  kagami mirrors check prod --as billing.properties"})
 public final class CheckAction extends MirrorAction {
     /** The server may wait for the mirror's coordinator, the source and the partition leaders. */
     static final Duration REQUEST_TIME = Duration.ofSeconds(60);
@@ -56,16 +66,77 @@ public final class CheckAction extends MirrorAction {
             description = "The lag that a failover may lose (default: " + MAX_LAG_DEFAULT_S + ").")
     private Long maxLagSeconds;
 
+    @Option(
+            names = "--as",
+            paramLabel = "FILE",
+            description =
+                    "Log in to every broker with an application's client file, and compare its rights on both clusters. Repeatable.")
+    private List<Path> clientFiles;
+
+    @Option(
+            names = "--listener",
+            paramLabel = "LISTENER",
+            description = "The destination's listener for --as. Default: those that fit the file.")
+    private String listener;
+
+    @Option(
+            names = "--source-server",
+            paramLabel = "HOST:PORT",
+            description = "The source's address for --as. Default: a listener that the mirror knows.")
+    private String sourceServer;
+
+    private final Clusters clusters;
+
     public CheckAction(Screen screen, Clusters clusters) {
         super(screen, clusters);
+        this.clusters = clusters;
     }
 
     @Override
     protected int run() {
         require(maxLag() >= 0 && maxLag() <= MAX_LAG_LIMIT_S, "--max-lag must be 0 to " + MAX_LAG_LIMIT_S + " seconds");
-        try (Wire wire = connect(REQUEST_TIME)) {
-            return check(wire, selection.request(mirror, List.of()));
+        require(
+                clientFiles != null || (listener == null && sourceServer == null),
+                "--listener and --source-server need --as");
+        if (sourceServer != null) {
+            try {
+                HostPort.parse(sourceServer, -1);
+            } catch (IllegalArgumentException e) {
+                throw new ParameterException(spec.commandLine(), "--source-server: " + e.getMessage(), e);
+            }
         }
+        Map<String, ClientConfig> clients = new LinkedHashMap<>();
+        if (clientFiles != null) {
+            clientFiles.forEach(file -> clients.put(file.toString(), ClientConfig.ofApplication(file, screen.err())));
+        }
+        try (Wire wire = connect(REQUEST_TIME)) {
+            return check(wire, selection.request(mirror, List.of()), clients);
+        }
+    }
+
+    private List<ClientTrial.Outcome> tryClients(Wire wire, LoginReport report, Map<String, ClientConfig> clients) {
+        if (report == null) {
+            throw new Refused(
+                    "--as needs a mirrored topic, and the release of this CLI on every node. Repeat the check without it.");
+        }
+        List<String> listeners =
+                report.methods().stream().map(LoginMethod::listener).distinct().toList();
+        require(
+                listener == null || listeners.stream().anyMatch(listener::equalsIgnoreCase),
+                "--listener must be one of " + String.join(", ", listeners));
+        MirrorDescription described = MirrorRows.only(wire.describeMirrors(List.of(mirror)), selection.filter(), false)
+                .get(0);
+        Set<Integer> brokers = new TreeSet<>(wire.metadata(List.of()).nodes().keySet());
+        report.methods().forEach(method -> brokers.add(method.node()));
+        List<String> topics = TopicSummary.mirrored(described).stream()
+                .filter(topic -> !topic.hasFailedOver())
+                .map(TopicSummary::name)
+                .toList();
+        ClientTrial.Target target =
+                new ClientTrial.Target(report, brokers, described.sourceClusterId(), topics, listener, sourceServer);
+        return clients.entrySet().stream()
+                .map(client -> new ClientTrial(clusters, target, client.getKey(), client.getValue()).run())
+                .toList();
     }
 
     private long maxLag() {
@@ -103,7 +174,7 @@ public final class CheckAction extends MirrorAction {
                 : answer.next("For a planned failover", suggest("drain", name, topics));
     }
 
-    private int check(Wire wire, MirrorTopicsRequest request) {
+    private int check(Wire wire, MirrorTopicsRequest request, Map<String, ClientConfig> clients) {
         long maxLagMs = maxLag() * 1000;
         CheckClusterMirrorResponse checked = wire.mirrors(
                 PrivateApi.CHECK_CLUSTER_MIRROR,
@@ -117,6 +188,17 @@ public final class CheckAction extends MirrorAction {
                         maxLagMs),
                 CheckClusterMirrorResponse.class);
         wire.check(checked.errorCode(), checked.errorMessage(), "Cannot check mirror " + request.mirror());
+        List<ClientTrial.Outcome> tried = clients.isEmpty() ? List.of() : tryClients(wire, checked.logins(), clients);
+        if (!tried.isEmpty()) {
+            checked = checked.withLogins(
+                    checked.logins()
+                            .withTried(tried.stream()
+                                    .map(ClientTrial.Outcome::login)
+                                    .toList()),
+                    tried.stream()
+                            .flatMap(outcome -> outcome.findings().stream())
+                            .toList());
+        }
         boolean ready = checked.findings().stream().allMatch(finding -> finding.severity() == Severity.WARNING);
         if (isConcise()) {
             print(answer(checked).lines(0));
@@ -134,6 +216,7 @@ public final class CheckAction extends MirrorAction {
             map.put("offsetsAgeMs", checked.offsetsAgeMs() == null ? null : Json.known(checked.offsetsAgeMs()));
             CutFacts.putStatus(map, checked.cut());
             ChoiceFacts.put(map, checked.failover());
+            map.put("logins", LoginFacts.json(checked.logins(), tried));
             map.put("findings", FindingLines.json(checked.findings()));
             lines.add(Json.write(map));
         } else {
@@ -155,6 +238,7 @@ public final class CheckAction extends MirrorAction {
             if (checked.failover() != null) {
                 lines.add("The stored choice is " + checked.failover().text() + ".");
             }
+            LoginFacts.summary(checked.logins()).ifPresent(summary -> lines.add("Logins: " + summary + "."));
             lines.addAll(FindingLines.section("Reasons", checked.findings(), Severity.ERROR, context()));
             lines.addAll(FindingLines.section("Warnings", checked.findings(), Severity.WARNING, context()));
         }

@@ -51,6 +51,11 @@ final class CheckScreen {
         return findings.stream().anyMatch(finding -> finding.severity() != Severity.WARNING);
     }
 
+    private boolean mayLoseMore() {
+        return findings.stream()
+                .anyMatch(finding -> finding.severity() != Severity.WARNING && !finding.is(FindingKind.LOGINS));
+    }
+
     /** Whether consumers may skip work after the stored failover. */
     boolean maySkip() {
         return StoredFailover.isLatest(checked.failover())
@@ -89,10 +94,11 @@ final class CheckScreen {
             answer.fact(
                     "Records at risk",
                     LossFacts.atRisk(loss, checked.cut(), checked.failover())
-                            + (hasProblems() ? "; the problems below may add to that" : ""));
+                            + (mayLoseMore() ? "; the problems below may add to that" : ""));
         }
         OffsetFacts.addAge(answer, checked.offsetsAgeMs());
         CutFacts.addStatus(answer, checked.cut(), checked.failover());
+        LoginFacts.summary(checked.logins()).ifPresent(summary -> answer.fact("Logins", summary));
         source.ifPresent(state ->
                 answer.fact("Source", Outage.cause(state, screen.context().get())));
         return withFindings(answer);

@@ -368,7 +368,8 @@ public final class ReadinessCheck {
                 List.copyOf(findings),
                 assessor.offsetsAgeMs(active),
                 cut,
-                mirror.config().failover().status().orElse(null));
+                mirror.config().failover().status().orElse(null),
+                null);
     }
 
     /** The cut is no obstacle to a stored failover that does not use it. */

@@ -15,7 +15,6 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceSecurity;
 import io.kagami.mirror.sync.timer.SyncTimer;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
-import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclOwners;
 import io.kagami.protocol.acl.AclResource;
@@ -41,13 +40,13 @@ import org.apache.kafka.common.errors.ClusterAuthorizationException;
 public final class AclSync implements AclGate {
     private final MirrorContext mirror;
     private final SourceSecurity source;
+    private final SourceAccounts accounts;
     private final LocalAcls local;
     private final SyncTimer timer;
     /** The topics whose start waits for the next round. */
     private final Set<String> starting = new HashSet<>();
 
     private AccessReport access = AccessReport.NONE;
-    private List<SourceSecurity.Credential> sourceCredentials = List.of();
     private boolean closed;
     /** Of the last listing that was stored; null before the first, and if either side has no authorizer. */
     private SourceAcls sourceAcls;
@@ -62,9 +61,14 @@ public final class AclSync implements AclGate {
     public AclSync(MirrorContext mirror, SourceCluster source) {
         this.mirror = mirror;
         this.source = new SourceSecurity(source);
+        this.accounts = new SourceAccounts(mirror, source);
         this.local = mirror.cluster().acls();
         this.timer =
                 new SyncTimer(mirror, MirrorMeters.ACLS, () -> mirror.options().refreshIntervalMs(), this::round);
+    }
+
+    public SourceAccounts accounts() {
+        return accounts;
     }
 
     public SyncTimer timer() {
@@ -132,11 +136,14 @@ public final class AclSync implements AclGate {
             finished.with(outcome);
         };
         if (covered(started).isEmpty()) {
-            inactive(done);
+            inactive(
+                    closed || mirroredWith(mirror, started).isEmpty()
+                            ? done
+                            : outcome -> listCredentials(outcome, done));
             return;
         }
         Predicate<Acl> older = local.existing();
-        source.acls(
+        accounts.listAcls(
                 listing -> apply(listing, older, covered(started), outcome -> listCredentials(outcome, done)),
                 failure -> done.with(listingFailed(failure)));
     }
@@ -251,16 +258,16 @@ public final class AclSync implements AclGate {
     }
 
     private void listCredentials(SyncTimer.Outcome outcome, SyncTimer.Done done) {
-        source.credentials(
-                listed -> {
-                    sourceCredentials = listed;
-                    done.with(outcome);
-                },
-                failure -> {
-                    List<Notice> notes = new ArrayList<>(outcome.notes());
-                    notes.add(StatusCode.CREDENTIALS_UNKNOWN.of(Texts.reason(failure)));
-                    done.with(new SyncTimer.Outcome(outcome.state(), outcome.error(), notes));
-                });
+        Consumer<Throwable> failed = failure -> {
+            List<Notice> notes = new ArrayList<>(outcome.notes());
+            notes.add(StatusCode.CREDENTIALS_UNKNOWN.of(Texts.reason(failure)));
+            done.with(new SyncTimer.Outcome(outcome.state(), outcome.error(), notes));
+        };
+        if (isEnabled()) {
+            accounts.listUsers(() -> done.with(outcome), failed);
+        } else {
+            accounts.listUsersUnlessDenied(() -> done.with(outcome), failed);
+        }
     }
 
     /** Why the last round failed. */
@@ -307,20 +314,8 @@ public final class AclSync implements AclGate {
         return new AccessReport(differences, report.warnings());
     }
 
-    /** Credentials are compared at each call, so a user that was just created is no longer named. */
     public List<Notice> credentialDifferences() {
-        if (!isEnabled()) {
-            return List.of();
-        }
-
-        List<String> missing = sourceCredentials.stream()
-                .filter(each -> !local.hasCredential(each.user(), each.mechanism()))
-                .map(each -> "User:" + Printable.of(each.user()) + " (" + each.mechanism() + ")")
-                .sorted()
-                .toList();
-        return missing.isEmpty()
-                ? List.of()
-                : List.of(StatusCode.MISSING_CREDENTIALS.of(Texts.named(missing, name -> name)));
+        return accounts.missingCredentials();
     }
 
     public MirrorSync report() {

@@ -1,0 +1,76 @@
+package io.kagami.cli.mirrors.inspect;
+
+import io.kagami.cli.wire.Groups;
+import io.kagami.cli.wire.Refused;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.admin.MetadataCalls;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.protocol.Errors;
+
+/** What a cluster allows one client on some topics and groups. */
+record ClientRights(Map<String, Integer> operationsByResource) {
+    /** Producers and consumers depend on these. */
+    static final List<AclOperation> ESSENTIAL = List.of(AclOperation.READ, AclOperation.WRITE, AclOperation.DESCRIBE);
+
+    static final List<AclOperation> ALL = List.of(AclOperation.values());
+
+    /** Every Kafka version reports these for a group. */
+    private static final int ON_GROUPS = bit(AclOperation.READ) | bit(AclOperation.DESCRIBE) | bit(AclOperation.DELETE);
+
+    private static final int RESOURCES_MAX = 20;
+
+    /** A topic that the cluster lacks is left out. */
+    static ClientRights read(Wire wire, List<String> topics, Collection<String> groups) {
+        Map<String, Integer> operations = new TreeMap<>();
+        wire.callAny(MetadataCalls.withOperations(topics)).topics().forEach(topic -> {
+            String resource = "topic " + Printable.of(topic.name());
+            if (topic.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()) {
+                operations.put(resource, 0);
+            } else if (topic.errorCode() != Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {
+                operations.put(resource, reported(topic.topicAuthorizedOperations()));
+            }
+        });
+        groups.forEach(group -> operations.put(
+                "group " + Printable.of(group), reported(new Groups(wire).authorizedOperations(group)) & ON_GROUPS));
+        return new ClientRights(operations);
+    }
+
+    private static int reported(int operations) {
+        if (operations < 0) {
+            throw new Refused("a broker does not report authorized operations, which needs Kafka 2.3");
+        }
+        return operations;
+    }
+
+    private static int bit(AclOperation operation) {
+        return 1 << operation.code();
+    }
+
+    boolean isEmpty() {
+        return operationsByResource.values().stream().allMatch(operations -> operations == 0);
+    }
+
+    /** Lists those of the operations that the other cluster denies. */
+    Optional<String> beyond(ClientRights other, List<AclOperation> compared) {
+        List<String> rights = new ArrayList<>();
+        operationsByResource.forEach((resource, operations) -> {
+            int only = operations & ~other.operationsByResource.getOrDefault(resource, operations);
+            String names = compared.stream()
+                    .filter(operation -> (only & bit(operation)) != 0)
+                    .map(AclOperation::name)
+                    .collect(Collectors.joining("/"));
+            if (!names.isEmpty()) {
+                rights.add(names + " on " + resource);
+            }
+        });
+        return rights.isEmpty() ? Optional.empty() : Optional.of(Printable.list(rights, right -> right, RESOURCES_MAX));
+    }
+}

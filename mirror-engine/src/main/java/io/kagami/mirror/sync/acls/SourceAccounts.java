@@ -1,0 +1,168 @@
+package io.kagami.mirror.sync.acls;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.acl.DestinationAcls;
+import io.kagami.mirror.core.acl.SourceAcls;
+import io.kagami.mirror.core.acl.SourceLogins;
+import io.kagami.mirror.loop.Windows;
+import io.kagami.mirror.ports.LocalAcls;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceSecurity;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.security.ClientName;
+import io.kagami.protocol.security.LoginMethod;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
+
+/** Keeps the last listings of the source's ACLs, SCRAM users and listeners, so that a check can use them in an outage. Used on the mirror's loop only. */
+public final class SourceAccounts {
+    private static final long TIMEOUT_MS = 10_000;
+
+    private final MirrorContext mirror;
+    private final SourceCluster cluster;
+    private final Listing<Optional<SourceAcls>> acls;
+    private final Listing<Map<String, List<String>>> users;
+    private final Listing<List<LoginMethod>> methods;
+
+    /** An outage leaves the value. A denial drops it, because it would stay outdated. */
+    private static final class Listing<T> {
+        private final String name;
+        private final String right;
+        private final BiConsumer<Consumer<T>, Consumer<Throwable>> request;
+        private T value;
+        private boolean denied;
+
+        Listing(String name, String right, BiConsumer<Consumer<T>, Consumer<Throwable>> request) {
+            this.name = name;
+            this.right = right;
+            this.request = request;
+        }
+
+        void read(Consumer<T> ok, Consumer<Throwable> failed) {
+            request.accept(
+                    listed -> {
+                        value = listed;
+                        denied = false;
+                        ok.accept(listed);
+                    },
+                    failure -> {
+                        denied = failure instanceof ClusterAuthorizationException;
+                        value = denied ? null : value;
+                        failed.accept(failure);
+                    });
+        }
+
+        void refresh(List<Notice> unread, Runnable then) {
+            read(listed -> then.run(), failure -> {
+                unread.add(StatusCode.LOGINS_UNKNOWN.of(
+                        "the source's " + name,
+                        denied ? "allow the mirror's principal " + right + " on the cluster" : Texts.reason(failure)));
+                then.run();
+            });
+        }
+    }
+
+    SourceAccounts(MirrorContext mirror, SourceCluster cluster) {
+        this.mirror = mirror;
+        this.cluster = cluster;
+        SourceSecurity source = new SourceSecurity(cluster);
+        this.acls = new Listing<>("ACLs", "DESCRIBE", source::acls);
+        this.users = new Listing<>("SCRAM users", "DESCRIBE", source::credentials);
+        this.methods = new Listing<>("listeners", "DESCRIBE_CONFIGS", source::loginMethods);
+    }
+
+    void listAcls(Consumer<Optional<SourceAcls>> ok, Consumer<Throwable> failed) {
+        acls.read(ok, failed);
+    }
+
+    /** The caller has verified the cluster ID. */
+    void listUsers(Runnable ok, Consumer<Throwable> failed) {
+        users.read(listed -> ok.run(), failed);
+    }
+
+    /** For a mirror without an ACL sync, which need not have the right. After a denial, only a check asks again. */
+    void listUsersUnlessDenied(Runnable ok, Consumer<Throwable> failed) {
+        if (users.denied) {
+            ok.run();
+        } else {
+            cluster.metadata(List.of(), verified -> listUsers(ok, failed), failed);
+        }
+    }
+
+    /** Credentials are compared at each call, so a user that was just created is no longer named. */
+    List<Notice> missingCredentials() {
+        List<String> missing = new ArrayList<>();
+        if (users.value != null) {
+            users.value.forEach((user, mechanisms) -> mechanisms.stream()
+                    .filter(mechanism -> !mirror.cluster().acls().hasCredential(user, mechanism))
+                    .filter(mechanism -> !SourceLogins.isExempt(
+                            "User:" + user, ownName(), mirror.config().loginsExclude()))
+                    .forEach(mechanism -> missing.add(Printable.of("User:" + user) + " (" + mechanism + ")")));
+        }
+        missing.sort(null);
+        return missing.isEmpty()
+                ? List.of()
+                : List.of(StatusCode.MISSING_CREDENTIALS.of(Texts.named(missing, name -> name)));
+    }
+
+    private ClientName ownName() {
+        return cluster.client().name().orElse(null);
+    }
+
+    /** Reads all listings again. The result names those that have failed or taken too long. */
+    public CompletionStage<SourceLogins> read(List<String> topics) {
+        CompletableFuture<SourceLogins> result = new CompletableFuture<>();
+        Consumer<List<Notice>> finish = unread -> {
+            if (!result.isDone()) {
+                result.complete(logins(topics, List.copyOf(unread)));
+            }
+        };
+        Runnable outage = () -> finish.accept(
+                List.of(StatusCode.LOGINS_UNKNOWN.of("the source", "its earlier listings are used, if there are any")));
+        mirror.executor().after(TIMEOUT_MS, outage);
+        List<Listing<?>> listings = List.of(acls, users, methods);
+        List<Notice> unread = new ArrayList<>();
+        cluster.metadata(
+                List.of(),
+                verified -> Windows.run(
+                        listings, 1, (listing, next) -> listing.refresh(unread, next), () -> finish.accept(unread)),
+                failure -> outage.run());
+        return result;
+    }
+
+    private SourceLogins logins(List<String> topics, List<Notice> unread) {
+        Set<String> everyone = Set.of(Acl.ANY_USER);
+        LocalAcls local = mirror.cluster().acls();
+        DestinationAcls destination = local.hasAuthorizer() ? local.snapshot() : null;
+        return new SourceLogins(
+                acls.value == null
+                        ? null
+                        : acls.value
+                                .map(listed -> SourceLogins.granteesOf(listed.acls(), topics, false))
+                                .orElse(everyone),
+                acls.value == null || acls.value.isPresent(),
+                destination == null
+                        ? everyone
+                        : SourceLogins.granteesOf(destination.owners().keySet(), topics, destination.allowIfNoAcl()),
+                destination == null ? Set.of() : destination.superUsers(),
+                users.value,
+                methods.value,
+                LoginMethod.ofClient(
+                        String.join(",", mirror.config().bootstrapServers()),
+                        mirror.config().security()),
+                ownName(),
+                unread);
+    }
+}
