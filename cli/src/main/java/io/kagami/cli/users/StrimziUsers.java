@@ -80,10 +80,14 @@ final class StrimziUsers {
         }
         Optional<String> owner = ownerOf(object);
         // Other secrets can have a password too, which must not become a login.
-        if (!kind.equals("Secret")
+        if (kind.equals(USER_KIND)
                 || (owner.isEmpty() && !label(object, "strimzi.io/kind").equals(USER_KIND))) {
             others.add(name);
             return;
+        }
+        if (!kind.equals("Secret")) {
+            throw file.refused("has the kind " + Printable.of(kind) + " instead of Secret for " + Printable.of(name)
+                    + "." + REMEDY);
         }
         // The secret's name may have a prefix, and the label is shortened to 63 characters.
         String instance = label(object, "app.kubernetes.io/instance");

@@ -143,8 +143,11 @@ class UserInputsTest {
 
     @Test
     void ambiguousSecretsAreRefused() {
-        for (String next :
-                List.of(SECRET, "---\n" + SECRET.replace("prod", "test"), "---\n" + SECRET.replace("aHVu", "aHVv"))) {
+        for (String next : List.of(
+                SECRET,
+                "---\n" + SECRET.replace("prod", "test"),
+                "---\n" + SECRET.replace("Secret", "secret"),
+                "---\n" + SECRET.replace("aHVu", "aHVv"))) {
             assertThatThrownBy(() -> secrets(SECRET + next)).isInstanceOf(Refused.class);
         }
     }

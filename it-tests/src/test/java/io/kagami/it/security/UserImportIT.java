@@ -130,7 +130,7 @@ class UserImportIT {
     }
 
     private void importAndFailOver() throws Exception {
-        try (Operator operator = new Operator(kagami.client("admin"))) {
+        try (Operator operator = new Operator(kagami.client("admin", 1))) {
             operator.create("m", kafka.plaintext());
             operator.done(PrivateApi.START_MIRROR_TOPICS, "m", TOPIC);
             String old = kafka.dir().resolve("old.json").toString();
