@@ -38,7 +38,7 @@ class MetricsIT {
     @BeforeAll
     static void start() throws Exception {
         Path dir = TestDirs.fresh("metrics-certificates").toAbsolutePath();
-        ca = new CertificateAuthority(dir, "ca");
+        ca = new CertificateAuthority(dir, "ca", Duration.ofDays(7));
         mirrorFiles = Files.createDirectory(dir.resolve("mirror"));
         listenerStore = Files.writeString(dir.resolve("listener.pem"), pem(ca.issue("first", Duration.ofDays(30))));
         kagami = KagamiProcess.stopped("metrics", Map.of("metrics.per.partition.enable", "true"));
@@ -120,7 +120,7 @@ class MetricsIT {
                 "ssl.keystore.location=" + store,
                 "ssl.truststore.location=" + trust);
         awaitDaysLeft(series.formatted("keystore"), 20);
-        awaitDaysLeft(series.formatted("truststore"), 90);
+        awaitDaysLeft(series.formatted("truststore"), 7);
 
         Files.writeString(store, "damaged");
         awaitValue(series.formatted("unknown"), Double.NaN);
