@@ -129,7 +129,7 @@ public enum Remedy {
     DELETE_CREDENTIALS(
             "List those that are intended in the mirror's logins.exclude. An import with --prune or the users command revokes the others"),
     OFFER_LOGIN(
-            "Set listeners, sasl.enabled.mechanisms and ssl.client.auth on every node, or list the principals in the mirror's logins.exclude"),
+            "Set listeners, sasl.enabled.mechanisms and ssl.client.auth on every node. If the clients will get other configs, set the mirror's logins.exclude to their names or to .*"),
     ADD_LOGIN(
             "Add their users, mechanism or mapping rules. If they are unused, list them in the mirror's logins.exclude"),
     GRANT_RIGHTS("Sync or create the ACLs, and compare the mapping rules and super.users of both clusters"),
