@@ -11,7 +11,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /** Turns Bitnami's TLS variables and certificate directories into configs. A config that is given takes precedence. */
 final class BitnamiTls {
@@ -42,9 +41,7 @@ final class BitnamiTls {
     /** @param imageFile whether Bitnami's default of required client certificates applies */
     void apply(boolean imageFile) {
         variables.get(CLIENT_AUTH).ifPresent(variable -> clientAuth(ServerTls.CLIENT_AUTH, variable));
-        if (imageFile
-                && !draft.listeners(listener -> listener.protocol() == SecurityProtocol.SSL)
-                        .isEmpty()) {
+        if (imageFile) {
             draft.setIfAbsent(ServerTls.CLIENT_AUTH, "required", "the default of " + CLIENT_AUTH);
         }
         for (String name : variables.matching(LISTENER_AUTH)) {

@@ -268,9 +268,9 @@ public final class ServerFile {
             ValueRule rule = name.definition().get().rule();
             Optional.ofNullable(rule.violation(rule.normalize(value)))
                     .ifPresent(violation -> refuseValue(key, violation));
-            KafkaServerKeys.pluginRefusal(name, value)
-                    .or(() -> UnenforcedKeys.refusal(name, value, listeners(), isOnlyController()))
-                    .ifPresent(reason -> errors.add(subject(key) + reason));
+            KafkaServerKeys.pluginRefusal(name, value).ifPresent(reason -> errors.add(subject(key) + reason));
+            UnenforcedKeys.warning(name, value, listeners(), isOnlyController())
+                    .ifPresent(reason -> warnings.add(subject(key) + reason));
             entries.put(
                     name.toString(),
                     new Entry(value, file.where(key), file.reference(key).orElse(null)));

@@ -8,7 +8,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Finds the keys of a server file that restrict access, but apply to no listener that would enforce them. */
+/**
+ * Finds the keys of a server file that restrict access, but apply to no listener that would enforce them. They have no
+ * effect in Kafka either, and released server files have them, so they do not prevent the start.
+ */
 final class UnenforcedKeys {
     private static final Set<String> NO_RESTRICTION = Set.of("", "0", "none", "requested", "default");
 
@@ -21,7 +24,7 @@ final class UnenforcedKeys {
      *
      * @param onlyController such a node may share the unprefixed keys of brokers, and its listener has a check of its own
      */
-    static Optional<String> refusal(
+    static Optional<String> warning(
             ListenerKey.Name name, String value, List<ListenerSecurityConfig> listeners, boolean onlyController) {
         List<ListenerSecurityConfig> covered = listeners.stream()
                 .filter(listener -> name.listener() == null
@@ -33,20 +36,15 @@ final class UnenforcedKeys {
         }
         return requirement(name)
                 .filter(requirement -> covered.stream().noneMatch(requirement.isMet()))
-                .map(requirement ->
-                        "has no effect, and ignoring it would weaken security: it applies to no listener with "
-                                + requirement.listenerWith()
-                                + ". Correct the listener or the key's prefix, or remove the key");
+                .map(requirement -> "has no effect, because it applies to no listener with "
+                        + requirement.listenerWith()
+                        + ". Correct the listener or the key's prefix, or remove the key");
     }
 
     private static Optional<Requirement> requirement(ListenerKey.Name name) {
         return Optional.ofNullable(
                 switch (name.key()) {
-                    case ServerTls.CLIENT_AUTH ->
-                        new Requirement(
-                                "TLS (as in Kafka, SASL_SSL reads only listener.name.LISTENER.ssl.client.auth)",
-                                listener -> listener.usesTls() && !listener.ignoresClientAuth());
-                    case ServerTls.MAPPING_RULES, "ssl.cipher.suites", "ssl.enabled.protocols" ->
+                    case ServerTls.CLIENT_AUTH, ServerTls.MAPPING_RULES, "ssl.cipher.suites", "ssl.enabled.protocols" ->
                         new Requirement("TLS", ListenerSecurityConfig::usesTls);
                     case "sasl.enabled.mechanisms",
                             "sasl.jaas.config",

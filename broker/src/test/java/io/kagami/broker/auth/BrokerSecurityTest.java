@@ -48,10 +48,6 @@ class BrokerSecurityTest {
     PLAINTEXT | listener.name.out.authorizer.class.name=a.B | cannot differ between listeners
     SSL | listener.name.out.authorizer.class.name=a.B | cannot differ between listeners
     SSL | ssl.engine.factory.class=a.B | runs no TLS plug-ins
-    SSL | sasl.enabled.mechanisms=PLAIN | no listener with SASL
-    SSL | listener.name.out.plain.sasl.server.callback.handler.class=a.B | no listener with SASL
-    SASL_SSL | ssl.client.auth=required | SASL_SSL reads only
-    SASL_PLAINTEXT | listener.name.out.ssl.client.auth=required | no listener with TLS
     PLAINTEXT | ssl.client.auth=required | all listeners are PLAINTEXT
     PLAINTEXT | authorizer.class.name=a.B | runs no authorizer plug-ins
     PLAINTEXT | allow.everyone.if.no.acl.found=false | has no effect without an authorizer
@@ -102,8 +98,7 @@ class BrokerSecurityTest {
         BrokerConfig config = config(
                 "SASL_SSL",
                 "connections.max.reauth.ms=1 & listener.name.out.connections.max.reauth.ms=2 & listener.name.out.plain.connections.max.reauth.ms=3"
-                        + " & ssl.client.auth=required & ssl.key.password=hunter2"
-                        + " & listeners=OUT://127.0.0.1:0,SSL://127.0.0.1:0");
+                        + " & ssl.client.auth=required & ssl.key.password=hunter2");
         ListenerSecurityConfig listener = config.security().listeners().get(0);
         assertThat(List.of(listener.reauthMs("PLAIN"), listener.reauthMs("GSSAPI")))
                 .containsExactly(3L, 2L);
@@ -126,5 +121,15 @@ class BrokerSecurityTest {
                         .problem(change, change)
                         .isPresent())
                 .isEqualTo(refused);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "SSL, sasl.enabled.mechanisms, PLAIN",
+        "SASL_SSL, ssl.client.auth, required",
+        "SASL_PLAINTEXT, listener.name.out.ssl.client.auth, required"
+    })
+    void aKeyThatHasNoEffectInKafkaEitherOnlyWarns(String protocol, String key, String value) {
+        assertThat(config(protocol, key + "=" + value).warnings()).anyMatch(warning -> warning.contains(key));
     }
 }

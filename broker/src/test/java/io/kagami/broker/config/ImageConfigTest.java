@@ -244,10 +244,6 @@ class ImageConfigTest {
                 .containsEntry("ssl.truststore.password", "p");
         assertThat(value(load(TLS + " & KAFKA_TLS_SSL_CLIENT_AUTH=none"), "listener.name.ssl.ssl.client.auth"))
                 .isEqualTo("none");
-        assertThat(load(TLS + " & KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=SSL:SASL_SSL & KAFKA_CLIENT_PASSWORDS=p")
-                        .shown())
-                .as("the default would be refused without an SSL listener")
-                .doesNotContainKey("ssl.client.auth");
     }
 
     @Test
