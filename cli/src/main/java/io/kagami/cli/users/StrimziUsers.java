@@ -28,7 +28,7 @@ final class StrimziUsers {
 
     private static final String USER_KIND = "KafkaUser";
     private static final String REMEDY =
-            " Export it with: kubectl get secrets -l strimzi.io/kind=KafkaUser,strimzi.io/cluster=NAME -o json.";
+            " Export it with `kubectl get secrets -l strimzi.io/kind=KafkaUser,strimzi.io/cluster=NAME -o json`.";
     private static final int NAMES_SHOWN = 10;
     /** Leaves 130 bits of a SHA-256, so that a salt looks like one from Kafka's tools. */
     private static final int SALT_SHIFT = 126;
