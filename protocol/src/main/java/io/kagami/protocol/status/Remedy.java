@@ -85,7 +85,7 @@ public enum Remedy {
     ALLOW_OR_EXCLUDE_GROUPS("Allow it for the mirror's principal, or add them to groups.exclude"),
     REDUCE_CUT("Remove the lag, or add groups to groups.exclude"),
     FIND_HANGING(
-            "If one outlasts its timeout, run `kafka-transactions.sh find-hanging` on the source, and abort it in every partition"),
+            "If one outlasts its timeout, run kafka-transactions.sh find-hanging on the source, and abort it in every partition"),
     UPGRADE_TRANSACTIONS("Restart these producers, or use transaction version 2"),
     UNBLOCK_GROUPS(
             "Add --force to fail over without their offsets",
