@@ -88,7 +88,7 @@ class CompletionTest {
             topics describe --topic o                             | orders
             groups describe --group b                             | billing
             acls _                                                | add list remove
-            users _                                               | create delete list
+            users _                                               | create delete export import list
             server --c                                            | ''
             nonsense _                                            | ''
             """)
