@@ -6,6 +6,7 @@ import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.security.LoginMethod;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -75,12 +76,15 @@ public record LoginReport(
         Map<String, Login> all = new TreeMap<>();
         tried.forEach(
                 login -> all.merge(login.principal(), login, BinaryOperator.maxBy(Comparator.comparing(Login::state))));
-        // An inconclusive attempt does not refute a lock-out.
-        logins.forEach(login -> all.merge(
-                login.principal(),
-                login,
-                (attempt, known) ->
-                        attempt.state() == State.UNPROVEN && known.state() == State.LOCKED_OUT ? known : attempt));
+        logins.forEach(login ->
+                all.merge(login.principal(), login, (attempt, known) -> stands(known, attempt) ? known : attempt));
         return new LoginReport(List.copyOf(all.values()), complete, sourceAllowsAll, methods, sourceMethods);
+    }
+
+    /** An inconclusive attempt does not refute a lock-out, and a file need not name all groups and transactional IDs of its application. */
+    private boolean stands(Login known, Login attempt) {
+        return attempt.state() == State.PROVEN
+                ? !sourceAllowsAll && known.cause() != null && known.cause().is(StatusCode.LOGIN_RIGHTS_MISSING)
+                : attempt.state() == State.UNPROVEN && known.state() == State.LOCKED_OUT;
     }
 }

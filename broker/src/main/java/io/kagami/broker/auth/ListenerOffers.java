@@ -29,7 +29,7 @@ public record ListenerOffers(BrokerConfig config, BrokerSecurity security, Insta
     }
 
     private Set<String> users(ListenerSecurityConfig listener, LoginMethod method) {
-        if (method.hasPlugin()) {
+        if (method.hasHandler()) {
             return null;
         } else if (method.isScram()) {
             return security.scramUsers().entrySet().stream()

@@ -5,6 +5,7 @@ import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.SecurityState;
+import io.kagami.broker.core.cluster.UserImports;
 import io.kagami.broker.core.security.LoginOffer;
 import io.kagami.broker.core.security.LoginReview;
 import io.kagami.broker.rpc.NodeCalls;
@@ -92,20 +93,23 @@ public record LoginCheck(Cluster cluster, NodeCalls calls, Coordinators coordina
         SecurityState security = image.security();
         Map<String, Long> agesMs = new HashMap<>();
         Set<String> former = new HashSet<>();
-        boolean onlySource = image.mirrors().values().stream()
-                .allMatch(other -> Objects.equals(other.sourceClusterId(), spec.sourceClusterId()));
-        for (String user : security.credentials().keySet()) {
-            security.origin(user)
-                    .filter(origin -> LoginReview.isImportOf(origin.name(), spec.sourceClusterId(), onlySource))
-                    .ifPresent(origin -> agesMs.put(user, Math.max(0, clock.millis() - origin.asOfMs())));
-            if (agesMs.containsKey(user) || (onlySource && security.isLeftOver(user))) {
-                former.add(user);
+        Set<String> foreign = new HashSet<>();
+        boolean onlySource = security.imports().activeSources().size() == 1
+                && image.mirrors().values().stream()
+                        .allMatch(other -> Objects.equals(other.sourceClusterId(), spec.sourceClusterId()));
+        security.imports().origins().forEach((user, origin) -> {
+            if (origin.standing() != UserImports.Standing.LOCAL) {
+                (LoginReview.isImportOf(origin.source(), spec.sourceClusterId(), onlySource) ? former : foreign)
+                        .add(user);
             }
+        });
+        for (String user : former) {
+            security.origin(user).ifPresent(origin -> agesMs.put(user, Math.max(0, clock.millis() - origin.asOfMs())));
         }
         List<Integer> silent = image.brokers().active().stream()
                 .map(BrokerImage::id)
                 .filter(id -> offers.stream().noneMatch(offer -> offer.method().node() == id))
                 .toList();
-        return new LoginReview.Destination(offers, silent, agesMs, former);
+        return new LoginReview.Destination(offers, silent, agesMs, former, foreign);
     }
 }

@@ -28,8 +28,10 @@ public final class ClientConfig {
     private final Map<String, String> values;
     private final ClientSecurity security;
     private final String group;
+    private final String transactionalId;
 
-    private ClientConfig(Map<String, String> values, ClientSecurity security, String group) {
+    private ClientConfig(Map<String, String> values, ClientSecurity security, String group, String transactionalId) {
+        this.transactionalId = transactionalId;
         this.group = group;
         this.values = values;
         this.security = security;
@@ -41,7 +43,7 @@ public final class ClientConfig {
      */
     public static ClientConfig read(Path file, PrintWriter warnings) {
         if (file == null) {
-            return new ClientConfig(Map.of(), ClientSecurity.PLAINTEXT, "");
+            return new ClientConfig(Map.of(), ClientSecurity.PLAINTEXT, "", "");
         }
         return read(file, warnings, key -> true);
     }
@@ -81,7 +83,11 @@ public final class ClientConfig {
         }
         Stream.concat(keys.warnings().stream(), security.warning().stream())
                 .forEach(warning -> warnings.println("Warning: " + file + ": " + warning));
-        return new ClientConfig(keys.accepted(), security, client.values().getOrDefault("group.id", ""));
+        return new ClientConfig(
+                keys.accepted(),
+                security,
+                client.values().getOrDefault("group.id", ""),
+                client.values().getOrDefault("transactional.id", "").strip());
     }
 
     /** The keys that have an effect. Values may be secrets. */
@@ -92,6 +98,11 @@ public final class ClientConfig {
     /** The {@code group.id}, or an empty string. */
     public String group() {
         return group;
+    }
+
+    /** The {@code transactional.id}, or an empty string. */
+    public String transactionalId() {
+        return transactionalId;
     }
 
     public ClientSecurity security() {

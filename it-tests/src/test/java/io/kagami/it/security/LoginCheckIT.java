@@ -16,6 +16,7 @@ import io.kagami.it.support.security.ClientProperties;
 import io.kagami.it.support.security.Jaas;
 import io.kagami.it.support.security.SecuredClients;
 import io.kagami.it.support.security.TestAcls;
+import io.kagami.it.support.security.plugin.ServiceBuilder;
 import io.kagami.protocol.JsonText;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -23,9 +24,11 @@ import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.channels.ServerSocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +38,9 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 
 /** Checks the logins between two brokers in this JVM. Their plaintext listeners serve the operator. */
@@ -56,6 +62,10 @@ class LoginCheckIT {
         final Admin admin;
 
         Side(String name) throws Exception {
+            this(name, Map.of());
+        }
+
+        Side(String name, Map<String, String> overrides) throws Exception {
             Map<String, String> configs =
                     new HashMap<>(ca.issue(name, "localhost", "127.0.0.1").keyStore("PKCS12"));
             configs.putAll(ca.root().trustStore("JKS"));
@@ -66,6 +76,7 @@ class LoginCheckIT {
                     "ssl.principal.mapping.rules", "RULE:^CN=([^,]*).*$/$1/",
                     "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
                     "super.users", "User:ANONYMOUS"));
+            configs.putAll(overrides);
             broker = new EmbeddedBroker(
                     name, configs.entrySet().stream().map(Object::toString).toArray(String[]::new));
             admin = Fill.admin(plaintext);
@@ -108,6 +119,111 @@ class LoginCheckIT {
         }
     }
 
+    @Test
+    void aPrincipalBuilderLeavesTheCredentialsVisible() throws Exception {
+        ca = new CertificateAuthority(dir, "ca");
+        try (Side kagami = new Side(
+                        "builder-destination",
+                        Map.of(
+                                "listener.name.sasl_plaintext.principal.builder.class",
+                                ServiceBuilder.class.getName()));
+                Side other = new Side("builder-source")) {
+            destination = kagami;
+            source = other;
+            startMirror();
+            source.setPassword("idle", "idle");
+            assertThat(check()).containsEntry("User:app", "LOCKED_OUT");
+            importUser("prod", "app");
+            destination.setPassword("idle", "idle");
+            assertThat(check()).containsEntry("User:app", "UNPROVEN");
+            assertThat(codes()).doesNotContain("MISSING_CREDENTIALS");
+            importUser("elsewhere", "device");
+            check();
+            assertThat(codes()).as("with a user of another source").doesNotContain("EXTRA_CREDENTIALS");
+        }
+    }
+
+    @Test
+    void anImportedUserIsCheckedThroughAnOutageARestartAndAFailover() throws Exception {
+        ca = new CertificateAuthority(dir, "ca");
+        try (Side kagami = new Side("outage-destination", Map.of("ssl.principal.mapping.rules", "DEFAULT"))) {
+            destination = kagami;
+            try (Side other = new Side("outage-source")) {
+                source = other;
+                startMirror();
+                importUser("prod", "app");
+                compareRights();
+                tryDuringTransaction(source);
+            }
+            assertThat(check("--as", scramFile("app"))).as(output).containsEntry("User:app", "PROVEN");
+            assertThat(check("--as", scramFile("wrong"))).containsEntry("User:app", "LOCKED_OUT");
+            destination.broker.restart();
+            Eventually.succeeds(
+                    SecuredClients.SOON, () -> assertThat(check()).containsEntry("User:device", "LOCKED_OUT"));
+            assertThat(mirrors("failover", "--topics", "all", "--yes"))
+                    .as(output)
+                    .isZero();
+            mirrors("receipt");
+            assertThat(output).contains("CREDENTIALS_UNKNOWN");
+            assertThat(check()).as(output).containsEntry("User:device", "LOCKED_OUT");
+            tryDuringTransaction(destination);
+            assertThat(mirrors("check", "--as", scramFile("app"))).as(output).isZero();
+            TestAcls.create(destination.admin, "DENY app WRITE TRANSACTIONAL_ID t1");
+            assertThat(mirrors("check", "--as", scramFile("app"))).isOne();
+            assertThat(codes()).contains("CLIENT_RIGHTS_DENIED");
+        }
+    }
+
+    private void compareRights() throws IOException {
+        String bare = scram("app").write(dir).toString();
+        for (String deny : List.of(
+                "DENY app READ GROUP billing", "DENY * READ GROUP *", "DENY app DESCRIBE TRANSACTIONAL_ID t1")) {
+            TestAcls.create(destination.admin, deny);
+            assertThat(check()).as(deny).containsEntry("User:app", "UNPROVEN");
+            assertThat(output)
+                    .contains(deny.endsWith("t1") ? "DESCRIBE on TRANSACTIONAL_ID t1" : "READ on GROUP billing");
+            assertThat(check("--as", bare)).as(deny).containsEntry("User:app", "UNPROVEN");
+            assertThat(codes()).contains("LOGIN_RIGHTS_MISSING");
+            TestAcls.delete(destination.admin, deny);
+        }
+        TestAcls.create(destination.admin, "DENY app ALL GROUP foreign");
+        assertThat(check()).as(output).containsEntry("User:app", "PROVEN");
+    }
+
+    private void tryDuringTransaction(Side side) throws IOException {
+        try (KafkaProducer<String, String> producer = new KafkaProducer<>(
+                Map.of("bootstrap.servers", side.plaintext, "transactional.id", "t1"),
+                new StringSerializer(),
+                new StringSerializer())) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.send(new ProducerRecord<>("orders", "open"));
+            producer.flush();
+            assertThat(check("--as", scramFile("app"))).as(output).containsEntry("User:app", "PROVEN");
+            producer.commitTransaction();
+        }
+    }
+
+    private void importUser(String cluster, String user) throws IOException {
+        Path secret = Files.write(
+                dir.resolve(user + ".yaml"),
+                List.of(
+                        "kind: Secret",
+                        "data:",
+                        "  password: "
+                                + Base64.getEncoder()
+                                        .encodeToString(Canary.password(user).getBytes(StandardCharsets.UTF_8)),
+                        "metadata:",
+                        "  labels: {strimzi.io/cluster: " + cluster + ", strimzi.io/kind: KafkaUser}",
+                        "  name: " + user,
+                        "  namespace: kafka",
+                        "  ownerReferences: [{kind: KafkaUser, name: " + user + "}]",
+                        "  resourceVersion: \"7\""));
+        assertThat(run("users import", "--secrets", secret.toString()))
+                .as(output)
+                .isZero();
+    }
+
     private void startMirror() throws IOException {
         Fill.create(source.plaintext, "orders", 1, Map.of());
         source.setPassword("mirror", "mirror");
@@ -120,6 +236,7 @@ class LoginCheckIT {
                 "ALLOW app READ TOPIC orders",
                 "ALLOW app WRITE TOPIC orders",
                 "ALLOW app READ GROUP billing",
+                "ALLOW app WRITE TRANSACTIONAL_ID t1",
                 "ALLOW device READ TOPIC orders",
                 "ALLOW stranger READ TOPIC other",
                 "ALLOW banned READ TOPIC orders",
@@ -173,7 +290,8 @@ class LoginCheckIT {
                     .as("a connection to the file's own address")
                     .isNull();
         }
-        for (String deny : List.of("DENY app WRITE TOPIC orders", "DENY app ALL GROUP billing")) {
+        for (String deny : List.of(
+                "DENY app WRITE TOPIC orders", "DENY app ALL GROUP billing", "DENY app WRITE TRANSACTIONAL_ID t1")) {
             TestAcls.create(destination.admin, deny);
             assertThat(check("--as", scramFile("app"))).as(output).containsEntry("User:app", "LOCKED_OUT");
             assertThat(codes()).contains("CLIENT_RIGHTS_MISSING");
@@ -209,6 +327,7 @@ class LoginCheckIT {
         return scram("app")
                 .sasl(SCRAM, Jaas.password(Jaas.SCRAM, "app", Canary.password(seed)))
                 .with("group.id", "billing")
+                .with("transactional.id", "t1")
                 .with("billing.currency", "EUR")
                 .write(dir)
                 .toString();

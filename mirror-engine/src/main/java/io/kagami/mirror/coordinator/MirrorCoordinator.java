@@ -369,12 +369,19 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     @Override
     public CompletionStage<Optional<SourceLogins>> logins(TopicRequest request) {
-        List<String> topics = TopicSelection.withPushes(mirror, request.topics(), request.exclude()).topics().stream()
+        TopicSelection selection = TopicSelection.withPushes(mirror, request.topics(), request.exclude());
+        List<String> topics = selection.topics().stream()
                 .filter(topic -> topic.role().isMirrored())
                 .map(LocalTopic::name)
                 .toList();
         return topics.isEmpty()
-                ? CompletableFuture.completedFuture(Optional.empty())
+                ? CompletableFuture.completedFuture(Optional.of(concat(
+                                selection.names(),
+                                selection.pushed().stream()
+                                        .map(PushedTopic::name)
+                                        .toList()))
+                        .filter(names -> !names.isEmpty())
+                        .map(syncs.accounts()::afterFailover))
                 : syncs.accounts().read(topics).thenApply(Optional::of);
     }
 

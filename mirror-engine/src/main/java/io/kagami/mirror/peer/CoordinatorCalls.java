@@ -58,7 +58,7 @@ public interface CoordinatorCalls {
 
     CompletionStage<CheckClusterMirrorResponse> check(TopicRequest topics, long maxLagMs);
 
-    /** Empty if no selected topic is mirrored. Requires format version 9. */
+    /** Empty if no topic is selected. Requires format version 9. */
     CompletionStage<Optional<SourceLogins>> logins(TopicRequest topics);
 
     CompletionStage<VerifyMirrorTopicsResponse> verify(TopicRequest topics);

@@ -432,6 +432,7 @@ public final class Syncs {
         differences.addAll(clamp.differences(topic));
         differences.addAll(groupsAtStop.differences(topic));
         differences.addAll(acls.differences());
+        accounts().unknownCredentials().ifPresent(differences::add);
         return differences;
     }
 

@@ -47,6 +47,12 @@ public record Acl(
                 .map(resource -> new Acl(resource, name, patternType, principal, host, aclOperation, permissionType));
     }
 
+    /** Allows everyone everything on all resources of the type. */
+    public static Acl allowAll(AclResource type) {
+        return new Acl(
+                type, WILDCARD, PatternType.LITERAL, ANY_USER, WILDCARD, AclOperation.ALL, AclPermissionType.ALLOW);
+    }
+
     /** Why a client may not create this ACL. */
     public Optional<String> violation() {
         if (name.isEmpty()) {

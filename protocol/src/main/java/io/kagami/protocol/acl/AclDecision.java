@@ -6,6 +6,7 @@ import static org.apache.kafka.common.acl.AclOperation.DESCRIBE_CONFIGS;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 
@@ -35,15 +36,34 @@ public final class AclDecision {
      * principal and resource.
      */
     public static boolean allowsMore(Acl suspect, List<Acl> source, List<Acl> destination) {
-        List<String> hosts = Stream.concat(source.stream(), destination.stream())
-                .map(Acl::host)
-                .toList();
-        return AclHosts.samples(hosts).stream()
+        return hosts(source, destination)
                 .filter(host -> AclHosts.matches(suspect.host(), host))
                 .anyMatch(host -> OPERATIONS.stream()
                         .anyMatch(operation -> appliesTo(suspect, operation)
                                 && allows(destination, host, operation)
                                 && !allows(source, host, operation)));
+    }
+
+    /** The operations of producers and consumers that only the source allows from some host, as in READ/WRITE. Empty if there is none. */
+    public static String lostOperations(AclResource type, List<Acl> source, List<Acl> destination) {
+        Stream<AclOperation> needed =
+                switch (type) {
+                    case GROUP -> Stream.of(AclOperation.READ, DESCRIBE);
+                    case TRANSACTIONAL_ID -> Stream.of(AclOperation.WRITE, DESCRIBE);
+                    default -> Stream.of(AclOperation.READ, AclOperation.WRITE, DESCRIBE);
+                };
+        List<String> hosts = hosts(source, destination).toList();
+        return needed.filter(operation -> hosts.stream()
+                        .anyMatch(host -> allows(source, host, operation) && !allows(destination, host, operation)))
+                .map(AclOperation::name)
+                .collect(Collectors.joining("/"));
+    }
+
+    private static Stream<String> hosts(List<Acl> source, List<Acl> destination) {
+        List<String> named = Stream.concat(source.stream(), destination.stream())
+                .map(Acl::host)
+                .toList();
+        return AclHosts.samples(named).stream();
     }
 
     /** An ALLOW of an operation also applies to the describe operation that it implies. */

@@ -101,7 +101,17 @@ public record LoginMethod(
 
     /** Whether a plug-in admits or names the clients, so that stored users say nothing about its principals. */
     public boolean hasPlugin() {
-        return settings.containsKey(HANDLER) || settings.containsKey(BUILDER);
+        return hasHandler() || hasBuilder();
+    }
+
+    /** Whether a plug-in replaces the stored credentials. */
+    public boolean hasHandler() {
+        return settings.containsKey(HANDLER);
+    }
+
+    /** Whether a client's principal may differ from the name that it logs in with. */
+    public boolean hasBuilder() {
+        return settings.containsKey(BUILDER);
     }
 
     public boolean isScram() {

@@ -399,6 +399,10 @@ public enum StatusCode {
             Remedy.ADD_LOGIN),
     LOGIN_WITHOUT_RIGHTS(
             "the destination's ACLs allow nothing on the mirrored topics to {principals}", Remedy.GRANT_RIGHTS),
+    LOGIN_RIGHTS_MISSING("the destination denies {principals} what the source allows: {rights}", Remedy.GRANT_RIGHTS),
+    LOGIN_WITHOUT_PASSWORD(
+            "these principals have no password on the destination, and are locked out unless they use a token, a certificate or another name: {principals}",
+            Remedy.CREATE_CREDENTIALS),
     LOGIN_SETTING_DIFFERS(
             "listener {listener} has {key}={value}, but the source has {sourceValue}, so clients may be refused or get other names",
             Remedy.TRY_LOGIN),
@@ -408,6 +412,7 @@ public enum StatusCode {
     CLIENT_LISTENER_UNKNOWN(
             "{file} works on listener {listeners} only; name the application's listener with --listener"),
     CLIENT_RIGHTS_MISSING("{file} has these rights on the source only: {rights}", Remedy.GRANT_RIGHTS),
+    CLIENT_RIGHTS_DENIED("{file} needs rights that the destination denies: {rights}", Remedy.GRANT_RIGHTS),
     CLIENT_RIGHTS_EXTRA("{file} has these rights on the destination only: {rights}"),
     CLIENT_NOT_COMPARED("{file} is tried on the destination, but its rights are not compared: {reason}"),
     CREDENTIALS_UNKNOWN("the source's SCRAM users cannot be listed: {reason}"),

@@ -52,12 +52,6 @@ public final class SecurityState {
                 .map(origin -> imports.source(origin.source()));
     }
 
-    /** Whether the user has imported credentials that its source's last import lacked. */
-    public boolean isLeftOver(String user) {
-        UserImports.Origin origin = imports.origins().get(user);
-        return origin != null && origin.standing() == UserImports.Standing.LEFT_OVER;
-    }
-
     public long fingerprint(String user) {
         return UserImports.fingerprint(
                 user, credentials.getOrDefault(user, Map.of()).values());

@@ -43,9 +43,14 @@ public final class LoginReview {
      * @param silent the active brokers that have not
      * @param importAgesMs by user
      * @param formerUsers those that are known to have come from this source
+     * @param foreignUsers those of all other imports
      */
     public record Destination(
-            List<LoginOffer> offers, List<Integer> silent, Map<String, Long> importAgesMs, Set<String> formerUsers) {}
+            List<LoginOffer> offers,
+            List<Integer> silent,
+            Map<String, Long> importAgesMs,
+            Set<String> formerUsers,
+            Set<String> foreignUsers) {}
 
     private final SourceLogins source;
     private final Destination destination;
@@ -78,7 +83,7 @@ public final class LoginReview {
         applications.removeIf(principal -> isExempt(principal) || !existsOnSource(SourceLogins.userOf(principal)));
     }
 
-    /** An import's owner is a cluster ID, or else a name, which cannot tell several sources apart. */
+    /** An import's owner is a cluster ID, or else a name, which cannot tell the sources of several mirrors or imports apart. */
     public static boolean isImportOf(String owner, String sourceClusterId, boolean onlySource) {
         return owner.equals(sourceClusterId) || (onlySource && !owner.matches("[\\w-]{22}"));
     }
@@ -139,10 +144,24 @@ public final class LoginReview {
             return new Login(
                     principal, isKnownApplication(user) ? State.LOCKED_OUT : State.UNPROVEN, obstacle.get(), ageMs);
         }
-        return doubt(user, ageMs)
-                .map(reason ->
-                        new Login(principal, State.UNPROVEN, StatusCode.LOGIN_UNPROVEN.of(PRINCIPALS, reason), ageMs))
+        return Optional.ofNullable(source.missingRights().get(principal))
+                .map(rights -> StatusCode.LOGIN_RIGHTS_MISSING.of(PRINCIPALS, String.join(", ", rights)))
+                .or(() -> missingPassword(user))
+                .or(() -> doubt(user, ageMs).map(reason -> StatusCode.LOGIN_UNPROVEN.of(PRINCIPALS, reason)))
+                .map(cause -> new Login(principal, State.UNPROVEN, cause, ageMs))
                 .orElse(new Login(principal, State.PROVEN, null, ageMs));
+    }
+
+    /** Without the source's users, a missing one looks like a client with a token or a certificate. */
+    private Optional<Notice> missingPassword(String user) {
+        List<LoginOffer> withPasswords = destination.offers().stream()
+                .filter(offer -> offer.users() != null)
+                .toList();
+        return source.users() == null
+                        && !withPasswords.isEmpty()
+                        && withPasswords.stream().noneMatch(offer -> offer.mayAdmit(user))
+                ? Optional.of(StatusCode.LOGIN_WITHOUT_PASSWORD.of(PRINCIPALS))
+                : Optional.empty();
     }
 
     /** False if a listing that is unknown could show that the user has no right, or no way to log in, on the source either. */
@@ -171,7 +190,12 @@ public final class LoginReview {
     }
 
     private Optional<Notice> obstacle(String user) {
-        return unless(offer -> fitsSource(offer) && offer.mayAdmit(user), StatusCode.LOGIN_IMPOSSIBLE.of(PRINCIPALS));
+        boolean mayBeRenamed = methods.isEmpty() || methods.stream().anyMatch(LoginMethod::hasBuilder);
+        return unless(
+                offer -> fitsSource(offer)
+                        && (offer.mayAdmit(user)
+                                || (mayBeRenamed && offer.method().hasBuilder())),
+                StatusCode.LOGIN_IMPOSSIBLE.of(PRINCIPALS));
     }
 
     private Optional<Notice> scramObstacle(String user) {
@@ -198,7 +222,9 @@ public final class LoginReview {
 
     private Optional<String> doubt(String user, Long ageMs) {
         List<String> mechanisms = mechanisms(user);
-        if (mechanisms.isEmpty()) {
+        if (source.users() == null) {
+            return Optional.of("the source's SCRAM users are unknown");
+        } else if (mechanisms.isEmpty()) {
             return Optional.of("the source has not listed them as SCRAM users");
         } else if (ageMs == null) {
             return Optional.of("they are not imported under the source's cluster ID, so their passwords may differ");
@@ -264,7 +290,7 @@ public final class LoginReview {
 
     /** The findings other than those of {@link #report}. */
     public List<MirrorFinding> findings() {
-        if (!applies()) {
+        if (!applies() || source.failedOver()) {
             return List.of();
         }
         Set<Notice> warnings = new LinkedHashSet<>(source.unread());
@@ -338,6 +364,7 @@ public final class LoginReview {
                     StatusCode.EXTRA_CREDENTIALS,
                     stored.stream()
                             .filter(user -> !users.containsKey(user)
+                                    && !destination.foreignUsers().contains(user)
                                     && !source.superUsers().contains("User:" + user))
                             .filter(user -> destination.formerUsers().contains(user)
                                     || (usesScram && hasRights("User:" + user))));

@@ -63,13 +63,15 @@ class LoginReviewTest {
                         grantees,
                         true,
                         destinationGrantees,
+                        Map.of(),
                         Set.of("User:admin"),
                         users,
                         methods,
                         ownMethod,
                         ownName,
-                        unread),
-                new LoginReview.Destination(offers, silent, importAges, Set.of()),
+                        unread,
+                        false),
+                new LoginReview.Destination(offers, silent, importAges, Set.of(), Set.of()),
                 TopicSelector.of(excluded, List.of()));
     }
 
@@ -210,6 +212,31 @@ class LoginReviewTest {
         offers = offers(null, methods);
         assertLogin(State.UNPROVEN, StatusCode.LOGIN_UNPROVEN);
         assertThat(findings()).isEmpty();
+    }
+
+    @Test
+    void onlyABuilderOnBothClustersExplainsAPrincipalWithoutACredential() {
+        String plain = "sasl.enabled.mechanisms=PLAIN";
+        List<LoginMethod> built = listener(1, "SASL_SSL", plain, LoginMethod.BUILDER + "=x.Teams");
+        users = Map.of();
+        methods = listener(1, "SASL_SSL", plain);
+        offers = offers(Set.of("other"), built);
+        assertLogin(State.LOCKED_OUT, StatusCode.LOGIN_IMPOSSIBLE);
+        methods = built;
+        assertLogin(State.UNPROVEN, StatusCode.LOGIN_UNPROVEN);
+    }
+
+    @Test
+    void syncedAclsNameThePrincipalsWithoutAPassword() {
+        hideSource();
+        grantees = destinationGrantees;
+        offers = offers(Set.of(), List.of(ownMethod));
+        assertLogin(State.LOCKED_OUT, StatusCode.LOGIN_IMPOSSIBLE);
+        offers = List.of(
+                offers.get(0),
+                offers(null, listener(1, "SASL_SSL", "sasl.enabled.mechanisms=OAUTHBEARER"))
+                        .get(0));
+        assertLogin(State.UNPROVEN, StatusCode.LOGIN_WITHOUT_PASSWORD);
     }
 
     private void hideSource() {

@@ -114,29 +114,34 @@ public final class CheckAction extends MirrorAction {
         }
     }
 
-    private List<ClientTrial.Outcome> tryClients(Wire wire, LoginReport report, Map<String, ClientConfig> clients) {
+    private List<ClientTrial.Outcome> tryClients(
+            Wire wire, LoginReport report, boolean failedOver, Map<String, ClientConfig> clients) {
         if (report == null) {
             throw new Refused(
-                    "--as needs a mirrored topic, and the release of this CLI on every node. Repeat the check without it.");
+                    "--as needs a topic of the mirror, and the release of this CLI on every node. Repeat the check without it.");
         }
         List<String> listeners =
                 report.methods().stream().map(LoginMethod::listener).distinct().toList();
         require(
                 listener == null || listeners.stream().anyMatch(listener::equalsIgnoreCase),
                 "--listener must be one of " + String.join(", ", listeners));
-        MirrorDescription described = MirrorRows.only(wire.describeMirrors(List.of(mirror)), selection.filter(), false)
-                .get(0);
+        MirrorDescription described = describe(wire);
         Set<Integer> brokers = new TreeSet<>(wire.metadata(List.of()).nodes().keySet());
         report.methods().forEach(method -> brokers.add(method.node()));
         List<String> topics = TopicSummary.mirrored(described).stream()
-                .filter(topic -> !topic.hasFailedOver())
+                .filter(topic -> failedOver || !topic.hasFailedOver())
                 .map(TopicSummary::name)
                 .toList();
-        ClientTrial.Target target =
-                new ClientTrial.Target(report, brokers, described.sourceClusterId(), topics, listener, sourceServer);
+        ClientTrial.Target target = new ClientTrial.Target(
+                report, brokers, described.sourceClusterId(), topics, failedOver, listener, sourceServer);
         return clients.entrySet().stream()
                 .map(client -> new ClientTrial(clusters, target, client.getKey(), client.getValue()).run())
                 .toList();
+    }
+
+    private MirrorDescription describe(Wire wire) {
+        return MirrorRows.only(wire.describeMirrors(List.of(mirror)), selection.filter(), false)
+                .get(0);
     }
 
     private long maxLag() {
@@ -146,9 +151,7 @@ public final class CheckAction extends MirrorAction {
     private Answer answer(CheckClusterMirrorResponse checked) {
         CheckScreen check = new CheckScreen(checked);
         List<String> name = List.of(mirror);
-        Optional<MirrorDescription> described =
-                lookUp(wire -> MirrorRows.only(wire.describeMirrors(name), selection.filter(), false)
-                        .get(0));
+        Optional<MirrorDescription> described = lookUp(this::describe);
         if (checked.topics() == 0
                 && described
                         .filter(each -> new MirrorSummary(each).hasFailedOver())
@@ -188,7 +191,10 @@ public final class CheckAction extends MirrorAction {
                         maxLagMs),
                 CheckClusterMirrorResponse.class);
         wire.check(checked.errorCode(), checked.errorMessage(), "Cannot check mirror " + request.mirror());
-        List<ClientTrial.Outcome> tried = clients.isEmpty() ? List.of() : tryClients(wire, checked.logins(), clients);
+        boolean failedOver =
+                !clients.isEmpty() && checked.topics() == 0 && new MirrorSummary(describe(wire)).hasFailedOver();
+        List<ClientTrial.Outcome> tried =
+                clients.isEmpty() ? List.of() : tryClients(wire, checked.logins(), failedOver, clients);
         if (!tried.isEmpty()) {
             checked = checked.withLogins(
                     checked.logins()
@@ -200,9 +206,13 @@ public final class CheckAction extends MirrorAction {
                             .toList());
         }
         boolean ready = checked.findings().stream().allMatch(finding -> finding.severity() == Severity.WARNING);
+        // After a failover, the mirror is never ready, so the files alone decide.
+        boolean passed = failedOver
+                ? tried.stream().allMatch(outcome -> outcome.login().state() == LoginReport.State.PROVEN)
+                : ready;
         if (isConcise()) {
             print(answer(checked).lines(0));
-            return ready ? Shell.DONE : Shell.FAILED;
+            return passed ? Shell.DONE : Shell.FAILED;
         }
         List<String> lines = new ArrayList<>();
         if (json) {
@@ -245,6 +255,6 @@ public final class CheckAction extends MirrorAction {
         lines.stream()
                 .flatMap(line -> json ? Stream.of(line) : screen.fit(line).stream())
                 .forEach(screen.out()::println);
-        return ready ? Shell.DONE : Shell.FAILED;
+        return passed ? Shell.DONE : Shell.FAILED;
     }
 }

@@ -106,8 +106,10 @@ final class CheckScreen {
 
     /** For selected topics that have all failed over. */
     Answer afterFailover(Screen screen, String mirror) {
-        return withFindings(
-                new Answer(screen).verdict("The selected topics of mirror " + mirror + " have already failed over."));
+        Answer answer =
+                new Answer(screen).verdict("The selected topics of mirror " + mirror + " have already failed over.");
+        LoginFacts.summary(checked.logins()).ifPresent(summary -> answer.fact("Logins", summary));
+        return withFindings(answer);
     }
 
     private Answer withFindings(Answer answer) {

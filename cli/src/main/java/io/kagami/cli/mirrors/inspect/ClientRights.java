@@ -5,6 +5,7 @@ import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.admin.MetadataCalls;
+import io.kagami.protocol.client.admin.SecurityCalls;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -15,7 +16,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 
-/** What a cluster allows one client on some topics and groups. */
+/** What a cluster allows one client on some topics and groups, and on its transactional ID. */
 record ClientRights(Map<String, Integer> operationsByResource) {
     /** Producers and consumers depend on these. */
     static final List<AclOperation> ESSENTIAL = List.of(AclOperation.READ, AclOperation.WRITE, AclOperation.DESCRIBE);
@@ -26,12 +27,15 @@ record ClientRights(Map<String, Integer> operationsByResource) {
     private static final int ON_GROUPS = bit(AclOperation.READ) | bit(AclOperation.DESCRIBE) | bit(AclOperation.DELETE);
 
     private static final int RESOURCES_MAX = 20;
+    private static final String TOPIC = "topic ";
+    private static final String GROUP = "group ";
+    private static final String TRANSACTIONAL_ID = "transactional ID ";
 
     /** A topic that the cluster lacks is left out. */
-    static ClientRights read(Wire wire, List<String> topics, Collection<String> groups) {
+    static ClientRights read(Wire wire, List<String> topics, Collection<String> groups, String transactionalId) {
         Map<String, Integer> operations = new TreeMap<>();
         wire.callAny(MetadataCalls.withOperations(topics)).topics().forEach(topic -> {
-            String resource = "topic " + Printable.of(topic.name());
+            String resource = TOPIC + Printable.of(topic.name());
             if (topic.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()) {
                 operations.put(resource, 0);
             } else if (topic.errorCode() != Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {
@@ -39,8 +43,24 @@ record ClientRights(Map<String, Integer> operationsByResource) {
             }
         });
         groups.forEach(group -> operations.put(
-                "group " + Printable.of(group), reported(new Groups(wire).authorizedOperations(group)) & ON_GROUPS));
+                GROUP + Printable.of(group), reported(new Groups(wire).authorizedOperations(group)) & ON_GROUPS));
+        if (!transactionalId.isEmpty()) {
+            String resource = TRANSACTIONAL_ID + Printable.of(transactionalId);
+            int broker = wire.metadata(List.of()).nodes().keySet().stream()
+                    .findFirst()
+                    .orElseThrow(() -> new Refused("the cluster lists no broker"));
+            boolean allowed =
+                    wire.value(wire.call(broker, SecurityCalls.mayWrite(transactionalId)), "Cannot check " + resource);
+            operations.put(resource, allowed ? bit(AclOperation.WRITE) : 0);
+        }
         return new ClientRights(operations);
+    }
+
+    /** The rights that a client with these configs needs. An empty name matches nothing that is read. */
+    static ClientRights needed(String group, String transactionalId) {
+        return new ClientRights(new TreeMap<>(Map.of(
+                GROUP + Printable.of(group), bit(AclOperation.READ),
+                TRANSACTIONAL_ID + Printable.of(transactionalId), bit(AclOperation.WRITE))));
     }
 
     private static int reported(int operations) {
@@ -54,8 +74,9 @@ record ClientRights(Map<String, Integer> operationsByResource) {
         return 1 << operation.code();
     }
 
-    boolean isEmpty() {
-        return operationsByResource.values().stream().allMatch(operations -> operations == 0);
+    boolean hasNoTopic() {
+        return operationsByResource.entrySet().stream()
+                .noneMatch(each -> each.getKey().startsWith(TOPIC) && each.getValue() != 0);
     }
 
     /** Lists those of the operations that the other cluster denies. */

@@ -50,6 +50,7 @@ final class ClientTrial {
 
     /**
      * @param brokers the IDs of the destination's
+     * @param failedOver whether the topics have left the source, which is then not contacted
      * @param listener null to choose by the file
      * @param sourceServer null to choose by the file
      */
@@ -58,6 +59,7 @@ final class ClientTrial {
             Set<Integer> brokers,
             String sourceClusterId,
             List<String> topics,
+            boolean failedOver,
             String listener,
             String sourceServer) {}
 
@@ -93,26 +95,32 @@ final class ClientTrial {
 
     Outcome run() {
         try {
-            readSource();
+            if (!target.failedOver()) {
+                readSource();
+            }
             List<LoginMethod> methods = destinationMethods();
             Map<String, Verdict> verdicts = new TreeMap<>();
             methods.stream()
                     .collect(Collectors.groupingBy(LoginMethod::listener))
                     .forEach((listener, ofBrokers) -> verdicts.put(listener, tryListener(listener, ofBrokers)));
             Verdict verdict = combine(verdicts);
-            String principal = config.security()
-                    .name()
-                    .filter(name -> !wanted.authenticates() || !name.equals(ClientName.ANONYMOUS))
-                    .map(name -> name.principal(methods.isEmpty() ? wanted : methods.get(0)))
-                    .orElse("File:" + file);
             return new Outcome(
                     file,
-                    new Login(principal, verdict.state(), null, null),
+                    new Login(principal(), verdict.state(), null, null),
                     List.copyOf(verdicts.keySet()),
                     verdict.findings());
         } finally {
             config.security().logOut();
         }
+    }
+
+    private String principal() {
+        List<LoginMethod> methods = destinationMethods();
+        return config.security()
+                .name()
+                .filter(name -> !wanted.authenticates() || !name.equals(ClientName.ANONYMOUS))
+                .map(name -> name.principal(methods.isEmpty() ? wanted : methods.get(0)))
+                .orElse("File:" + file);
     }
 
     private boolean isInFile(LoginMethod method) {
@@ -176,7 +184,7 @@ final class ClientTrial {
                 throw new Refused(Printable.of(address) + " belongs to another cluster");
             }
             new Groups(wire).list().forEach(listed -> groups.add(listed.group()));
-            onSource = ClientRights.read(wire, target.topics(), groups);
+            onSource = ClientRights.read(wire, target.topics(), groups, config.transactionalId());
         } catch (Refused e) {
             sourceFailure = new Failure(false, e.getMessage());
         }
@@ -227,7 +235,7 @@ final class ClientTrial {
                     failures.keySet().stream().map(String::valueOf).collect(Collectors.joining(", ")));
         }
         try (Wire wire = connect(methods.get(0).address())) {
-            return compare(ClientRights.read(wire, target.topics(), groups));
+            return compare(ClientRights.read(wire, target.topics(), groups, config.transactionalId()));
         } catch (Refused e) {
             return new Verdict(
                     State.UNPROVEN, List.of(finding(Severity.ERROR, StatusCode.CLIENT_NOT_COMPARED, e.getMessage())));
@@ -248,18 +256,11 @@ final class ClientTrial {
 
     private Verdict compare(ClientRights onDestination) {
         if (onSource == null) {
-            return onDestination.isEmpty()
-                    ? new Verdict(
-                            State.UNPROVEN,
-                            List.of(
-                                    notCompared(),
-                                    FindingKind.LOGINS.of(
-                                            Severity.ERROR, StatusCode.LOGIN_WITHOUT_RIGHTS.of(Printable.of(file)))))
-                    : new Verdict(State.UNPROVEN, List.of(notCompared()));
+            return withoutSource(onDestination);
         }
         boolean lacks = onSource.beyond(onDestination, ClientRights.ESSENTIAL).isPresent();
         // A source without an authorizer does not show which rights the application needs.
-        boolean lockedOut = lacks && (!target.report().sourceAllowsAll() || onDestination.isEmpty());
+        boolean lockedOut = lacks && (!target.report().sourceAllowsAll() || onDestination.hasNoTopic());
         List<MirrorFinding> findings = new ArrayList<>();
         onSource.beyond(onDestination, ClientRights.ALL)
                 .ifPresent(rights -> findings.add(finding(
@@ -268,6 +269,27 @@ final class ClientTrial {
                 .beyond(onSource, ClientRights.ALL)
                 .ifPresent(rights -> findings.add(finding(Severity.WARNING, StatusCode.CLIENT_RIGHTS_EXTRA, rights)));
         return new Verdict(lockedOut ? State.LOCKED_OUT : lacks ? State.UNPROVEN : State.PROVEN, findings);
+    }
+
+    /** Until the failover, a login without a comparison only confirms what the import has proven. */
+    private Verdict withoutSource(ClientRights onDestination) {
+        List<MirrorFinding> findings = new ArrayList<>();
+        if (!target.failedOver()) {
+            findings.add(notCompared());
+        }
+        if (onDestination.hasNoTopic()) {
+            findings.add(FindingKind.LOGINS.of(Severity.ERROR, StatusCode.LOGIN_WITHOUT_RIGHTS.of(Printable.of(file))));
+        }
+        ClientRights.needed(config.group(), config.transactionalId())
+                .beyond(onDestination, ClientRights.ESSENTIAL)
+                .ifPresent(rights -> findings.add(finding(Severity.ERROR, StatusCode.CLIENT_RIGHTS_DENIED, rights)));
+        String principal = principal();
+        boolean proven = findings.stream().allMatch(finding -> finding.severity() == Severity.WARNING)
+                && (target.failedOver()
+                        || target.report().logins().stream()
+                                .anyMatch(
+                                        login -> login.principal().equals(principal) && login.state() == State.PROVEN));
+        return new Verdict(proven ? State.PROVEN : State.UNPROVEN, findings);
     }
 
     private MirrorFinding notCompared() {

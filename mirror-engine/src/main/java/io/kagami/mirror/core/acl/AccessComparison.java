@@ -45,7 +45,7 @@ public record AccessComparison(
 
     /** @param others whether it stands for the names with this prefix that no more specific ACL covers */
     public record Resource(AclResource type, String name, boolean others) {
-        private String sample() {
+        String sample() {
             return others ? name + UNNAMED : name;
         }
 
@@ -123,7 +123,7 @@ public record AccessComparison(
     }
 
     /** The mirrored topics; of the other types, one name for each set of ACLs that can cover a name. */
-    private static List<Resource> resources(AclResource type, Stream<Acl> acls, AclScope scope) {
+    static List<Resource> resources(AclResource type, Stream<Acl> acls, AclScope scope) {
         if (type == AclResource.TOPIC) {
             return scope.topics().stream()
                     .sorted()
@@ -142,7 +142,7 @@ public record AccessComparison(
                 .toList();
     }
 
-    private static Map<String, List<Acl>> byPrincipal(Stream<Acl> acls) {
+    static Map<String, List<Acl>> byPrincipal(Stream<Acl> acls) {
         return acls.collect(Collectors.groupingBy(Acl::principal));
     }
 
@@ -157,7 +157,7 @@ public record AccessComparison(
                         AclDecision.allowsMore(suspect, aclsOf(principal, source), aclsOf(principal, destination)));
     }
 
-    private static List<Acl> aclsOf(String principal, Map<String, List<Acl>> byPrincipal) {
+    static List<Acl> aclsOf(String principal, Map<String, List<Acl>> byPrincipal) {
         return Stream.of(principal, Acl.ANY_USER)
                 .flatMap(key -> byPrincipal.getOrDefault(key, List.of()).stream())
                 .toList();

@@ -18,26 +18,30 @@ import java.util.stream.Stream;
 /**
  * What a mirror's coordinator knows about the clients of some topics. A part that is unknown is null.
  *
- * @param grantees the principals with a right on the topics on the source; {@code User:*} stands for all
+ * @param grantees the principals with a right on the topics on the source, or else by the synced ACLs; {@code User:*} stands for all
  * @param authorizer false if the source is known to have none
  * @param destinationGrantees the same on the destination, without its super users
+ * @param missingRights see {@link MissingRights}
  * @param superUsers those of the destination
  * @param users the mechanisms of each SCRAM user
  * @param methods those of one source broker
  * @param ownMethod the mirror's
  * @param ownName the mirror's
  * @param unread why parts are unknown or outdated
+ * @param failedOver whether the topics no longer follow the source
  */
 public record SourceLogins(
         Set<String> grantees,
         boolean authorizer,
         Set<String> destinationGrantees,
+        Map<String, List<String>> missingRights,
         Set<String> superUsers,
         Map<String, List<String>> users,
         List<LoginMethod> methods,
         LoginMethod ownMethod,
         ClientName ownName,
-        List<Notice> unread) {
+        List<Notice> unread,
+        boolean failedOver) {
 
     /** The principals that may do something with one of the topics from some host. */
     public static Set<String> granteesOf(Collection<Acl> acls, Collection<String> topics, boolean allowIfNoAcl) {

@@ -3,6 +3,7 @@ package io.kagami.mirror.sync.acls;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.acl.DestinationAcls;
+import io.kagami.mirror.core.acl.MissingRights;
 import io.kagami.mirror.core.acl.SourceAcls;
 import io.kagami.mirror.core.acl.SourceLogins;
 import io.kagami.mirror.loop.Windows;
@@ -16,6 +17,7 @@ import io.kagami.protocol.security.LoginMethod;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -117,6 +119,23 @@ public final class SourceAccounts {
                 : List.of(StatusCode.MISSING_CREDENTIALS.of(Texts.named(missing, name -> name)));
     }
 
+    /** Tells a failover of a secured mirror that {@link #missingCredentials} cannot name anyone. */
+    public Optional<Notice> unknownCredentials() {
+        return users.value == null
+                        && (mirror.cluster().acls().hasAuthorizer()
+                                || ownMethod().authenticates())
+                        && !mirror.config().loginsExclude().includes("")
+                ? Optional.of(StatusCode.CREDENTIALS_UNKNOWN.of(
+                        "some may be missing on the destination, so check the mirror's logins"))
+                : Optional.empty();
+    }
+
+    private LoginMethod ownMethod() {
+        return LoginMethod.ofClient(
+                String.join(",", mirror.config().bootstrapServers()),
+                mirror.config().security());
+    }
+
     private ClientName ownName() {
         return cluster.client().name().orElse(null);
     }
@@ -126,7 +145,7 @@ public final class SourceAccounts {
         CompletableFuture<SourceLogins> result = new CompletableFuture<>();
         Consumer<List<Notice>> finish = unread -> {
             if (!result.isDone()) {
-                result.complete(logins(topics, List.copyOf(unread)));
+                result.complete(logins(topics, List.copyOf(unread), false));
             }
         };
         Runnable outage = () -> finish.accept(
@@ -142,27 +161,49 @@ public final class SourceAccounts {
         return result;
     }
 
-    private SourceLogins logins(List<String> topics, List<Notice> unread) {
-        Set<String> everyone = Set.of(Acl.ANY_USER);
+    /** Uses the earlier listings, because the source may be fenced or dismantled by now. */
+    public SourceLogins afterFailover(List<String> topics) {
+        return logins(topics, List.of(), true);
+    }
+
+    /** The synced ACLs outlast a restart, so they replace a missing listing. Null if there are none either. */
+    private Set<Acl> sourceAcls(DestinationAcls destination) {
+        if (acls.value != null) {
+            return acls.value.map(SourceAcls::acls).orElse(MissingRights.ALLOW_ALL);
+        }
+        Set<Acl> synced = destination == null ? Set.of() : destination.ownedBy(mirror.name());
+        return synced.isEmpty() ? null : synced;
+    }
+
+    private Set<String> withUsers(Set<String> grantees) {
+        Set<String> principals = new HashSet<>(grantees);
+        if (principals.remove(Acl.ANY_USER) && users.value != null) {
+            users.value.keySet().forEach(user -> principals.add("User:" + user));
+        }
+        return principals;
+    }
+
+    private SourceLogins logins(List<String> topics, List<Notice> unread, boolean failedOver) {
         LocalAcls local = mirror.cluster().acls();
         DestinationAcls destination = local.hasAuthorizer() ? local.snapshot() : null;
+        Set<Acl> source = sourceAcls(destination);
+        Set<String> grantees = source == null ? null : SourceLogins.granteesOf(source, topics, false);
         return new SourceLogins(
-                acls.value == null
-                        ? null
-                        : acls.value
-                                .map(listed -> SourceLogins.granteesOf(listed.acls(), topics, false))
-                                .orElse(everyone),
+                grantees,
                 acls.value == null || acls.value.isPresent(),
                 destination == null
-                        ? everyone
+                        ? Set.of(Acl.ANY_USER)
                         : SourceLogins.granteesOf(destination.owners().keySet(), topics, destination.allowIfNoAcl()),
+                source == null || destination == null
+                        ? Map.of()
+                        : MissingRights.of(
+                                withUsers(grantees), source, destination, AclSync.scope(mirror, null, topics)),
                 destination == null ? Set.of() : destination.superUsers(),
                 users.value,
                 methods.value,
-                LoginMethod.ofClient(
-                        String.join(",", mirror.config().bootstrapServers()),
-                        mirror.config().security()),
+                ownMethod(),
                 ownName(),
-                unread);
+                unread,
+                failedOver);
     }
 }

@@ -28,6 +28,9 @@ import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
+import org.apache.kafka.common.message.EndTxnRequestData;
+import org.apache.kafka.common.message.EndTxnResponseData;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.PatternType;
 
 /** Lists and changes ACLs and SCRAM users. */
@@ -35,7 +38,38 @@ public final class SecurityCalls {
     /** The level of 4.4-IV1, from which Kafka accepts CIDR ranges in ACLs (KIP-1276). */
     private static final short CIDR_METADATA_VERSION = 32;
 
+    /** No producer has it. A coordinator stores -1 for a missing previous ID. */
+    private static final long IMPOSSIBLE_PRODUCER_ID = -2;
+
+    /** From version 5, an abort bumps the epoch and may match a previous producer ID. */
+    private static final int END_TXN_VERSION_MAX = 3;
+
     private SecurityCalls() {}
+
+    /**
+     * Asks any broker whether the principal may write to a transactional ID, and changes nothing. A broker authorizes EndTxn first, and the
+     * coordinator then rejects the producer ID before it looks at the transaction.
+     */
+    public static Call<Result<Boolean>> mayWrite(String transactionalId) {
+        EndTxnRequestData request = new EndTxnRequestData()
+                .setTransactionalId(transactionalId)
+                .setProducerId(IMPOSSIBLE_PRODUCER_ID)
+                .setProducerEpoch((short) -1);
+        return Call.of(request, END_TXN_VERSION_MAX, EndTxnResponseData.class, response -> {
+            Errors error = Errors.forCode(response.errorCode());
+            Errors failure =
+                    switch (error) {
+                        case TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+                                INVALID_PRODUCER_ID_MAPPING,
+                                NOT_COORDINATOR,
+                                COORDINATOR_NOT_AVAILABLE,
+                                COORDINATOR_LOAD_IN_PROGRESS,
+                                CONCURRENT_TRANSACTIONS -> Errors.NONE;
+                        default -> error;
+                    };
+            return Result.of(failure.code(), null, () -> error != Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+        });
+    }
 
     /** @param type a resource type, or {@link AclFilter#ANY_TYPE} */
     public static Call<Result<AclMessages.Listing>> describeAcls(byte type) {
