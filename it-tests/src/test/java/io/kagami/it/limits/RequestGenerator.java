@@ -107,6 +107,10 @@ final class RequestGenerator {
                     : values.array(path, () -> privateValue(path, generic.getActualTypeArguments()[0]));
         }
         Class<?> plain = (Class<?>) type;
+        if (plain.isEnum()) {
+            Object[] constants = plain.getEnumConstants();
+            return constants[Math.floorMod(values.number(path, Integer.MAX_VALUE), constants.length)];
+        }
         return switch (plain.isRecord() ? "record" : plain.getSimpleName()) {
             case "record" -> record(path, plain);
             case "boolean" -> values.flag(path);

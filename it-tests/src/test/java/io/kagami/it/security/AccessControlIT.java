@@ -20,6 +20,7 @@ import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsRequest;
+import io.kagami.protocol.MirrorMessages.ImportUsersRequest;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorListing;
@@ -35,6 +36,7 @@ import io.kagami.protocol.MirrorMessages.ScrubRequest;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
 import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.SourceUsers;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -159,6 +161,13 @@ class AccessControlIT {
                     case READ_MIRROR_LEDGER -> new ReadMirrorLedgerRequest(false, mirror, List.of(), 0);
                     case ACKNOWLEDGE_MIRROR_LEDGER -> new AcknowledgeMirrorLedgerRequest(mirror, List.of());
                     case START_SCRUB, DESCRIBE_SCRUB -> new ScrubRequest(List.of(), 0);
+                    case IMPORT_USERS ->
+                        new ImportUsersRequest(
+                                new SourceUsers("source", 0, -1, SourceUsers.Extent.ALL, List.of()),
+                                List.of(),
+                                false,
+                                false,
+                                true);
                     case DESCRIBE_NODE_VERSIONS -> new NodeVersionsRequest(false);
                     case READ_MIRROR_STATES -> new ReadMirrorStatesRequest(mirror, List.of());
                     case WRITE_MIRROR_STATES -> new WriteMirrorStatesRequest(mirror, List.of());
