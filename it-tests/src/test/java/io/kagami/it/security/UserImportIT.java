@@ -14,9 +14,11 @@ import io.kagami.it.support.security.Jaas;
 import io.kagami.it.support.security.SecuredClients;
 import io.kagami.it.support.security.SecuredCluster;
 import io.kagami.it.support.security.SecuredKafka;
+import io.kagami.it.support.security.TestAcls;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.PrivateApi;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -27,6 +29,7 @@ import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialAlteration;
 import org.apache.kafka.clients.admin.UserScramCredentialDeletion;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.Errors;
@@ -127,6 +130,7 @@ class UserImportIT {
                 .all());
         kafka.topicFor("*", TOPIC);
         kafka.grant("*", TOPIC, AclOperation.WRITE);
+        TestAcls.create(kafka.admin(), "ALLOW * WRITE TRANSACTIONAL_ID billing");
     }
 
     private void importAndFailOver() throws Exception {
@@ -151,8 +155,35 @@ class UserImportIT {
             assertThat(outcomes(importAs("admin", input())))
                     .isEqualTo(Map.of("DELETED", 1L, "UPDATED", 1L, "UNCHANGED", 198L, "SKIPPED_RESERVED", 1L));
             assertThat(importAs("admin", "--file=" + old).err()).contains(Errors.POLICY_VIOLATION.name());
+            checkDuringTransaction();
             operator.done(PrivateApi.STOP_MIRROR_TOPICS, "m", TOPIC, "drain");
             kafka.process().kill(1);
+        }
+    }
+
+    /** The check tries the transactional ID on Kafka, which must not end the running transaction. */
+    private void checkDuringTransaction() throws Exception {
+        ClientProperties application = onSource(2, "first").with("transactional.id", "billing");
+        try (var producer = SecuredClients.producer(application)) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            Fill.get(producer.send(new ProducerRecord<>(TOPIC, Fill.bytes("open"))));
+            Cli.Result check = Cli.kagami(
+                    "mirrors",
+                    "check",
+                    "m",
+                    "--json",
+                    "--as",
+                    application
+                            .write(Files.createDirectory(kafka.dir().resolve("application")))
+                            .toString(),
+                    "--command-config",
+                    kagami.client("admin").write(kafka.dir()).toString());
+            assertThat(check.out())
+                    .as(check.err())
+                    .contains("PROVEN")
+                    .doesNotContain("CLIENT_NOT_COMPARED", "CLIENT_LOGIN_FAILED", "CLIENT_RIGHTS_MISSING");
+            producer.commitTransaction();
         }
     }
 
