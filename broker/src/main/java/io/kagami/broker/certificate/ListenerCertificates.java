@@ -9,11 +9,14 @@ import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.protocol.client.HostPort;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.security.CertificateExpiry;
+import io.kagami.protocol.security.Certificates;
 import io.kagami.protocol.security.SecurityFault;
 import io.kagami.protocol.security.ServerTls;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.raft.Quorum;
 import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,11 +35,15 @@ import org.slf4j.LoggerFactory;
 /** Loads and reloads the certificates of this node's listeners, and reports their problems. Thread-safe. */
 public final class ListenerCertificates implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ListenerCertificates.class);
+    /** A node cannot see what its clients trust, so the warning of a new root CA ends by time. */
+    private static final Duration CA_WARNING_PERIOD = Duration.ofDays(14);
+
+    private record CaChange(Certificates before, Instant warnUntil) {}
 
     private final BrokerConfig server;
     private final InstantSource clock;
     private final Map<String, Listener> listeners = new ConcurrentSkipListMap<>();
-    /** Null until the metadata is open. A node that cannot join takes any usable files, as a restart would. */
+    /** Null until the metadata is open. A node that cannot join does not wait for the others. */
     private volatile Cluster cluster;
 
     public ListenerCertificates(BrokerConfig server, InstantSource clock) {
@@ -67,11 +74,14 @@ public final class ListenerCertificates implements AutoCloseable {
 
     /** Whether other nodes may connect to the listener. */
     public boolean servesNodes(String listener) {
-        return listener.equals(server.cluster().interBrokerListener())
-                || server.security()
-                        .controller()
-                        .filter(controller -> controller.name().equals(listener))
-                        .isPresent();
+        return listener.equals(server.cluster().interBrokerListener()) || isController(listener);
+    }
+
+    private boolean isController(String listener) {
+        return server.security()
+                .controller()
+                .filter(controller -> controller.name().equals(listener))
+                .isPresent();
     }
 
     /** Of the certificates in use, by listener. */
@@ -97,9 +107,20 @@ public final class ListenerCertificates implements AutoCloseable {
                 .toList();
     }
 
+    /** Null for the controller listener, whose address is in the quorum. */
+    private String advertisedHost(String listener) {
+        return server.listeners().stream()
+                .filter(each -> each.name().equals(listener))
+                .map(each -> server.advertised()
+                        .getOrDefault(listener, each.address())
+                        .host())
+                .findAny()
+                .orElse(null);
+    }
+
     private ServerTls.Peers peers(ListenerSecurityConfig listener) {
         if (cluster == null || !servesNodes(listener.name())) {
-            return ServerTls.Peers.NONE;
+            return new ServerTls.Peers(List.of(), advertisedHost(listener.name()), user -> false);
         }
         Map<Integer, InetSocketAddress> nodes = new TreeMap<>();
         if (listener.name().equals(server.cluster().interBrokerListener())) {
@@ -122,7 +143,7 @@ public final class ListenerCertificates implements AutoCloseable {
         InetSocketAddress own = nodes.remove(server.nodeId());
         return new ServerTls.Peers(
                 List.copyOf(nodes.values()),
-                own == null ? null : own.getHostString(),
+                own == null ? advertisedHost(listener.name()) : own.getHostString(),
                 user -> !listener.usesSasl()
                         && server.security()
                                 .authorizer()
@@ -142,15 +163,40 @@ public final class ListenerCertificates implements AutoCloseable {
         private final CertificateWatch watch = new CertificateWatch(this::reload, this::findings);
         /** Why the files are not in use; null if they are. */
         private volatile NodeFinding held;
+        /** The advertised host if the certificate in use does not name it; otherwise null. */
+        private volatile String missingHost;
+        /** Null unless the root CA has changed recently. */
+        private volatile CaChange caChange;
 
         Listener(ListenerSecurityConfig config) {
             this.config = config;
             this.owner = "listener " + config.name();
             this.tls = config.openTls(server);
+            checkHost();
+        }
+
+        private void checkHost() {
+            String host = peers(config).ownHost();
+            missingHost = host == null || tls.namesHost(host) ? null : host;
+        }
+
+        /** A return to the earlier CA ends the warning. */
+        private void checkCa(Certificates replaced) {
+            if (caChange != null && tls.certificates().hasRootsOf(caChange.before())) {
+                caChange = null;
+            } else if (!isController(config.name()) && !tls.certificates().hasRootsOf(replaced)) {
+                caChange = new CaChange(
+                        caChange == null ? replaced : caChange.before(),
+                        clock.instant().plus(CA_WARNING_PERIOD));
+            }
         }
 
         private void reload() {
             NodeFinding before = held;
+            Certificates previous = tls.certificates();
+            if (caChange != null && clock.instant().isAfter(caChange.warnUntil())) {
+                caChange = null;
+            }
             try {
                 ServerTls.Reload result = tls.reload(peers(config), clock.instant());
                 String awaited = result.awaited().stream()
@@ -160,21 +206,30 @@ public final class ListenerCertificates implements AutoCloseable {
                         ? null
                         : CertificateWatch.warning(StatusCode.CERTIFICATE_AWAITS_NODES.of(owner, awaited));
                 if (result.changed()) {
+                    checkCa(previous);
                     LOG.info("Listener {} has reloaded its certificates", config.name());
                 }
             } catch (RuntimeException e) {
                 held = CertificateWatch.unusable(owner, e);
             }
+            checkHost();
             if (before == null && held != null) {
                 LOG.warn("Listener {} keeps its previous certificates", config.name());
             }
         }
 
         private List<NodeFinding> findings() {
-            return Stream.concat(
+            return Stream.of(
                             CertificateWatch.describe(
                                     tls.certificates().problems(clock.instant()).stream(), "key store", owner),
-                            Stream.ofNullable(held))
+                            Stream.ofNullable(held),
+                            Stream.ofNullable(missingHost)
+                                    .map(host -> CertificateWatch.warning(
+                                            StatusCode.CERTIFICATE_LACKS_HOST.of(owner, host))),
+                            Stream.ofNullable(caChange)
+                                    .map(change ->
+                                            CertificateWatch.warning(StatusCode.CERTIFICATE_CA_CHANGED.of(owner))))
+                    .flatMap(found -> found)
                     .toList();
         }
     }

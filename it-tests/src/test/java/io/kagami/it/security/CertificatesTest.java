@@ -91,6 +91,7 @@ class CertificatesTest {
                     List.of(
                             "log.dirs=" + files,
                             "listeners=A://127.0.0.1:1,B://127.0.0.1:2",
+                            "advertised.listeners=A://localhost:1,B://localhost:2",
                             "listener.security.protocol.map=A:SSL,B:SSL",
                             "inter.broker.listener.name=A",
                             "ssl.client.auth=required",
@@ -187,6 +188,56 @@ class CertificatesTest {
             assertThatThrownBy(() -> node.swap(unfit, oldCa)).isInstanceOf(SecurityFault.class);
             assertThat(node.tls.certificates()).isEqualTo(other.tls.certificates());
         }
+    }
+
+    @Test
+    void aWrongTrustStoreIsReportedWithItsConfigKey() throws Exception {
+        Node node = new Node(oldKey, oldCa);
+        new Node(oldKey, oldCa);
+        for (KeyMaterial key : List.of(oldKey, oldCa.issueEc(HOST, HOST))) {
+            assertThatThrownBy(() -> node.swap(key, newCa)).hasMessageContaining("ssl.truststore.location");
+        }
+    }
+
+    @Test
+    void aListenerWithoutPeersKeepsItsHostAndATrustedCa() throws Exception {
+        Node node = new Node(oldCa.issueExpired(HOST, HOST), oldCa);
+        Certificates before = node.tls.certificates();
+        for (KeyMaterial unfit : List.of(oldCa.issueEc(HOST, "elsewhere"), newKey)) {
+            assertThatThrownBy(() -> node.swap(unfit, oldCa)).isInstanceOf(SecurityFault.class);
+            assertThat(node.tls.certificates()).isEqualTo(before);
+        }
+        assertThat(node.swap(oldCa.issueEc("renamed", HOST, "*.example.com", "::1"), oldCa)
+                        .changed())
+                .isTrue();
+        assertThat(List.of("a.example.com", "::1")).allMatch(node.tls::namesHost);
+        assertThat(node.tls.certificates().hasRootsOf(before)).isTrue();
+        assertThat(node.swap(newKey, newCa).changed()).isTrue();
+        assertThat(node.swap(newKey, oldCa).changed())
+                .as("a revocation of the clients' CA")
+                .isTrue();
+    }
+
+    @Test
+    void aClientListenerReportsAMissingHostANewCaAndAHeldRenewal() throws Exception {
+        Node node = new Node(oldCa.issueEc(HOST, "elsewhere"), oldCa);
+        try (ListenerCertificates certificates = new ListenerCertificates(node.config, InstantSource.system())) {
+            certificates.open(node.config.security().listeners().get(1));
+            awaitWarnings(certificates, StatusCode.CERTIFICATE_LACKS_HOST);
+            node.write(newKey, newCa);
+            awaitWarnings(certificates, StatusCode.CERTIFICATE_CA_CHANGED);
+            node.write(newCa.issueEc(HOST, "elsewhere"), newCa);
+            awaitWarnings(certificates, StatusCode.CERTIFICATE_FILES_UNUSABLE, StatusCode.CERTIFICATE_CA_CHANGED);
+            node.write(oldKey, oldCa);
+            awaitWarnings(certificates);
+        }
+    }
+
+    private static void awaitWarnings(ListenerCertificates certificates, StatusCode... codes) throws Exception {
+        Eventually.succeeds(SOON, () -> assertThat(certificates.findings())
+                .allMatch(found -> found.severity() == Severity.WARNING)
+                .extracting(found -> StatusCode.valueOf(found.notice().code()))
+                .containsExactly(codes));
     }
 
     @Test

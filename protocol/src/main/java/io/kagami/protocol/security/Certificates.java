@@ -8,10 +8,13 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -24,6 +27,7 @@ public record Certificates(List<List<X509Certificate>> chains, List<X509Certific
 
     private static final Duration WARNING_PERIOD = Duration.ofDays(14);
     private static final int FINGERPRINT_BYTES = 16;
+    private static final String AUTHORITY_KEY_IDENTIFIER = "2.5.29.35";
 
     /**
      * A certificate that is invalid or expires soon.
@@ -111,6 +115,47 @@ public record Certificates(List<List<X509Certificate>> chains, List<X509Certific
                 && fingerprints(issuers()).containsAll(fingerprints(earlier.issuers()));
     }
 
+    /** Whether the earlier trust store accepted the earlier chains, and neither their CAs nor this trust store accept these. */
+    boolean leavesTrustOf(Certificates earlier) {
+        return earlier.trusts(earlier) && !trusts(this) && earlier.issuers().noneMatch(this::leadsTo);
+    }
+
+    /** Whether this trust store has a CA of the other's chains. */
+    boolean trusts(Certificates other) {
+        return trusted.stream().anyMatch(other::leadsTo);
+    }
+
+    private boolean leadsTo(X509Certificate ca) {
+        return chains.stream().anyMatch(chain -> anchors(ca, chain));
+    }
+
+    /** Whether the chains of both lead to the same root CAs, as far as their stores tell. */
+    public boolean hasRootsOf(Certificates other) {
+        List<X509Certificate> known = Stream.of(this, other)
+                .flatMap(each -> Stream.concat(each.trusted.stream(), each.presented()))
+                .toList();
+        return roots(known).equals(other.roots(known));
+    }
+
+    private Set<String> roots(List<X509Certificate> known) {
+        return chains.stream().map(chain -> root(chain.get(0), known)).collect(Collectors.toSet());
+    }
+
+    /** A root that is in no store is known only by its name and its key identifier. */
+    private static String root(X509Certificate certificate, List<X509Certificate> known) {
+        if (hasSigned(certificate, certificate)) {
+            return fingerprints(Stream.of(certificate)).get(0);
+        }
+        List<X509Certificate> others =
+                known.stream().filter(each -> !each.equals(certificate)).toList();
+        return others.stream()
+                .filter(ca -> hasSigned(ca, certificate))
+                .findFirst()
+                .map(ca -> root(ca, others))
+                .orElseGet(() -> certificate.getIssuerX500Principal().getName()
+                        + Arrays.toString(certificate.getExtensionValue(AUTHORITY_KEY_IDENTIFIER)));
+    }
+
     List<String> trustedFingerprints() {
         return fingerprints(trusted.stream());
     }
@@ -121,7 +166,7 @@ public record Certificates(List<List<X509Certificate>> chains, List<X509Certific
     }
 
     private Stream<X509Certificate> issuers() {
-        return trusted.stream().filter(ca -> chains.stream().anyMatch(chain -> anchors(ca, chain)));
+        return trusted.stream().filter(this::leadsTo);
     }
 
     private static boolean anchors(X509Certificate ca, List<X509Certificate> chain) {

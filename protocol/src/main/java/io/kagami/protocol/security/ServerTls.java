@@ -19,6 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -43,7 +44,7 @@ public final class ServerTls {
     /**
      * The other nodes that have this listener.
      *
-     * @param ownHost the host by which they connect to this node; null if they do not
+     * @param ownHost the host by which they and clients connect to this listener; null if it has none
      * @param superUser tests the user name of a certificate
      */
     public record Peers(List<InetSocketAddress> addresses, String ownHost, Predicate<String> superUser) {
@@ -53,7 +54,17 @@ public final class ServerTls {
     /** @param awaited the peers because of which new stores are not in use yet */
     public record Reload(boolean changed, List<InetSocketAddress> awaited) {}
 
-    private record Loaded(KeyMaterial.Stores stores, TlsContext contexts, SslContext server, Set<String> trusted) {
+    private record Loaded(
+            KeyMaterial.Stores stores,
+            TlsContext contexts,
+            SslContext server,
+            Set<String> trusted,
+            Map<String, Boolean> testedHosts) {
+        boolean namesHost(String host) {
+            return testedHosts.computeIfAbsent(
+                    host, untested -> TestHandshakes.namesHost(server, certificates(), untested));
+        }
+
         Certificates certificates() {
             return contexts.certificates();
         }
@@ -119,11 +130,15 @@ public final class ServerTls {
         SslContext server = contexts.current();
         TestHandshakes.requireUsableKey(server);
         return new Loaded(
-                stores, contexts, server, Set.copyOf(contexts.certificates().trustedFingerprints()));
+                stores,
+                contexts,
+                server,
+                Set.copyOf(contexts.certificates().trustedFingerprints()),
+                new ConcurrentHashMap<>());
     }
 
     /**
-     * Reads the stores again, and uses them unless that would cut this node off from a peer. It blocks.
+     * Reads the stores again, and uses them unless that would cut this node off from its clients or a peer. It blocks.
      *
      * @throws RuntimeException if they are unusable; the previous ones then stay in use
      */
@@ -138,6 +153,7 @@ public final class ServerTls {
             }
             Loaded candidate = stores.equals(next.stores()) ? next : load(stores);
             requireValid(candidate, now);
+            requireHostAndTrust(candidate, peers.ownHost());
             if (!peers.addresses().isEmpty()) {
                 requireNodeLogin(candidate, peers, now);
             }
@@ -164,6 +180,17 @@ public final class ServerTls {
         }
     }
 
+    private void requireHostAndTrust(Loaded candidate, String host) {
+        if (host != null && accepted.namesHost(host) && !candidate.namesHost(host)) {
+            throw new SecurityFault("the new certificate does not name the advertised host " + Printable.of(host)
+                    + "; add it to the subject alternative names");
+        }
+        if (candidate.certificates().leavesTrustOf(certificates())) {
+            throw new SecurityFault(
+                    "the trust store lacks the CA of the renewed certificate; complete the chain, or add the new CA to the trust stores, also those of clients");
+        }
+    }
+
     /** Nodes have equivalent stores, so one that can no longer log in to itself could not log in to the others. */
     private void requireNodeLogin(Loaded candidate, Peers peers, Instant now) {
         Optional<String> before = Optional.empty();
@@ -183,6 +210,14 @@ public final class ServerTls {
                         + ", which is not in super.users; keep the subject, or first add this principal on every node");
             }
         } catch (IOException e) {
+            Certificates found = candidate.certificates();
+            if (!found.trusted().equals(certificates().trusted())
+                    && (!found.trusts(found)
+                            || found.chains().equals(certificates().chains()))) {
+                throw new SecurityFault(
+                        "the new trust store would reject the certificates of the nodes (" + Causes.rootMessage(e)
+                                + "); keep their CA in ssl.truststore.location or ssl.truststore.certificates");
+            }
             throw new SecurityFault("other nodes would reject the new certificate (" + Causes.rootMessage(e)
                     + "); it needs its CA in the trust store, the node's advertised host, and the key usage serverAuth"
                     + (clientAuth == ClientAuth.NONE ? "" : " and clientAuth"));
@@ -226,6 +261,11 @@ public final class ServerTls {
 
     KeyMaterial.Stores acceptedStores() {
         return accepted.stores();
+    }
+
+    /** Whether the certificate in use is valid for this host. */
+    public boolean namesHost(String host) {
+        return accepted.namesHost(host);
     }
 
     /** The certificates in use, which a rejected reload does not change. */

@@ -37,21 +37,40 @@ final class TestHandshakes {
     /** Finds a key that does not fit its certificate or the cipher suites. Trust is for real clients to judge. */
     static void requireUsableKey(SslContext server) {
         try {
-            SslHandler clientSide = SslContextBuilder.forClient()
-                    .sslProvider(SslProvider.JDK)
-                    .trustManager(InsecureTrustManagerFactory.INSTANCE)
-                    .endpointIdentificationAlgorithm(null)
-                    .build()
-                    .newHandler(ByteBufAllocator.DEFAULT);
-            clientSide.engine().setEnabledCipherSuites(clientSide.engine().getSupportedCipherSuites());
-            SslHandler serverSide = server.newHandler(ByteBufAllocator.DEFAULT);
-            serverSide.engine().setNeedClientAuth(false);
-            inMemory(clientSide, serverSide);
+            asAnonymousClient(
+                    SslContextBuilder.forClient().trustManager(InsecureTrustManagerFactory.INSTANCE), null, server);
         } catch (IOException e) {
             throw new SecurityFault(
                     "a test handshake failed (" + Causes.rootMessage(e)
                             + "); check that the key is RSA or EC, belongs to the first certificate, and fits ssl.cipher.suites");
         }
+    }
+
+    /** Whether a Java client that trusts the server's certificate accepts it for this host. */
+    static boolean namesHost(SslContext server, Certificates certificates, String host) {
+        try {
+            asAnonymousClient(
+                    SslContextBuilder.forClient()
+                            .trustManager(certificates.presented().toList()),
+                    host,
+                    server);
+            return true;
+        } catch (IOException e) {
+            LOG.debug("A test handshake for the host {} failed: {}", host, Causes.rootMessage(e));
+            return false;
+        }
+    }
+
+    /** @param host null to verify no host name */
+    private static void asAnonymousClient(SslContextBuilder client, String host, SslContext server) throws IOException {
+        SslHandler clientSide = client.sslProvider(SslProvider.JDK)
+                .endpointIdentificationAlgorithm(host == null ? null : "HTTPS")
+                .build()
+                .newHandler(ByteBufAllocator.DEFAULT, host, -1);
+        clientSide.engine().setEnabledCipherSuites(clientSide.engine().getSupportedCipherSuites());
+        SslHandler serverSide = server.newHandler(ByteBufAllocator.DEFAULT);
+        serverSide.engine().setNeedClientAuth(false);
+        inMemory(clientSide, serverSide);
     }
 
     /** Returns the subject of the server's certificate. */

@@ -331,6 +331,12 @@ public enum StatusCode {
     QUOTAS_PER_BROKER(
             "quotas apply per broker, and the source has {source} brokers but the destination {destination}, so equal quotas allow {percent}% of the total rate",
             Remedy.SET_QUOTAS),
+    USER_IMPORT_COPIES_FENCES(
+            "users are imported, so deleting them or changing their passwords on the source would also lock them out here",
+            Remedy.STOP_USER_IMPORT),
+    USER_IMPORT_REVOKES(
+            "this cluster serves applications, and the import changes or deletes these logins: {users}",
+            Remedy.UNDO_USER_IMPORT),
     QUOTAS_DENIED("the source's quotas cannot be read, so they are neither compared nor synced", Remedy.ALLOW_QUOTAS),
     QUOTAS_UNKNOWN("quotas could not be compared or synced: {reason}"),
     SHARE_GROUPS(
@@ -518,6 +524,12 @@ public enum StatusCode {
     CERTIFICATE_REJECTED("its certificate is rejected, so other nodes cannot open connections to it: {reason}"),
     CERTIFICATE_FILES_UNUSABLE(
             "the current certificate files of {owner} are not in use: {reason}", Remedy.CORRECT_CERTIFICATE_FILES),
+    CERTIFICATE_LACKS_HOST(
+            "the certificate of {owner} does not name the advertised host {host}, so clients that verify host names cannot connect",
+            Remedy.NAME_ADVERTISED_HOST),
+    CERTIFICATE_CA_CHANGED(
+            "the renewed certificate of {owner} is from another root CA, which applications may not trust",
+            Remedy.TRY_LOGIN),
     CERTIFICATE_AWAITS_NODES(
             "the new certificate files of {owner} are not in use yet, because these nodes have other CAs or do not respond: {addresses}",
             Remedy.COMPLETE_CA_CHANGE),
