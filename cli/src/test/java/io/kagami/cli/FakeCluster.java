@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.common.protocol.ApiMessage;
 
@@ -35,6 +36,9 @@ public final class FakeCluster implements ClusterClient {
 
     /** It ends with every request in its hands. */
     boolean dies;
+
+    /** The responses to these private requests are lost. */
+    public Predicate<Body> unanswered = request -> false;
 
     public boolean closed;
     /** Replaces the response to a dry run. */
@@ -51,7 +55,7 @@ public final class FakeCluster implements ClusterClient {
 
     @Override
     public CompletableFuture<Reply> sendToAny(ApiMessage request) {
-        if (dies) {
+        if (dies || (request instanceof PrivateMessage sent && unanswered.test(sent.body()))) {
             return CompletableFuture.failedFuture(new AnswerLost("connection ended: closed by the peer", null));
         }
         if (!(request instanceof PrivateMessage message)) {

@@ -411,8 +411,13 @@ public final class MirrorMessages {
     public record ImportUsersRequest(
             SourceUsers input, List<String> replace, boolean prune, boolean force, boolean dryRun) implements Body {}
 
-    public record ImportUsersResponse(short errorCode, @Nullable String errorMessage, List<ImportedUser> users)
-            implements ResponseBody {}
+    public record ImportUsersResponse(
+            short errorCode, @Nullable String errorMessage, List<ImportedUser> users, @Tag(0) List<Notice> notices)
+            implements ResponseBody {
+        public ImportUsersResponse(short errorCode, String errorMessage, List<ImportedUser> users) {
+            this(errorCode, errorMessage, users, List.of());
+        }
+    }
 
     public record ImportedUser(String name, Outcome outcome) {
         public enum Outcome {

@@ -6,6 +6,7 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.MetricsConfig;
 import io.kagami.broker.coordinator.GroupCoordinator;
 import io.kagami.broker.core.cluster.UserSource;
+import io.kagami.broker.core.security.ImportWarnings;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.repair.Repairs;
 import io.kagami.broker.rpc.NodeCalls;
@@ -87,6 +88,9 @@ public final class Scrape implements AutoCloseable {
     public void addUserImports(Cluster cluster, InstantSource clock) {
         collectors.add(samples -> {
             for (UserSource source : cluster.image().security().imports().activeSources()) {
+                if (ImportWarnings.hasMoved(cluster.image(), source.name())) {
+                    continue; // The operator has been told to stop the import, so its age must raise no alert.
+                }
                 samples.add(
                         "kagami_user_import_age_seconds",
                         Math.max(0, clock.millis() - source.asOfMs()) / 1000.0,

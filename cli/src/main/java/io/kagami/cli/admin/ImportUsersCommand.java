@@ -4,7 +4,9 @@ import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.users.InputOptions;
 import io.kagami.cli.view.Json;
+import io.kagami.cli.view.NoticeJson;
 import io.kagami.cli.view.Screen;
+import io.kagami.cli.wire.Unanswered;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.ImportUsersRequest;
 import io.kagami.protocol.MirrorMessages.ImportUsersResponse;
@@ -14,6 +16,7 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.SourceUsers;
 import io.kagami.protocol.SourceUsers.Extent;
+import io.kagami.protocol.status.Notice;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -64,7 +67,7 @@ final class ImportUsersCommand extends AdminCommand {
     @Override
     int run() {
         SourceUsers input = inputs.read(screen.err()::println);
-        List<ImportedUser> users;
+        ImportUsersResponse response;
         try (Wire wire = connection.connect(clusters, PATIENCE)) {
             // An empty dry run lets the broker refuse an unencrypted connection before any credential has crossed it.
             send(
@@ -75,40 +78,53 @@ final class ImportUsersCommand extends AdminCommand {
                             false,
                             true,
                             true));
-            users = send(wire, new ImportUsersRequest(input, replace, prune, inputs.force(), dryRun));
+            response = send(wire, new ImportUsersRequest(input, replace, prune, inputs.force(), dryRun));
         }
         Set<String> unmatched = new TreeSet<>(replace);
-        users.forEach(user -> unmatched.remove(user.name()));
+        response.users().forEach(user -> unmatched.remove(user.name()));
         if (!unmatched.isEmpty()) {
             screen.err()
                     .println("Warning: --replace names users that the source lacks: "
                             + Printable.list(unmatched, Printable::of, NAMES_SHOWN));
         }
         if (json) {
-            printJson(input, users);
+            printJson(input, response);
         } else {
-            print(input, users);
+            print(input, response.users());
         }
+        response.notices().forEach(notice -> screen.printError("Warning: " + Printable.text(notice.text())));
         return Shell.DONE;
     }
 
-    private static List<ImportedUser> send(Wire wire, ImportUsersRequest request) {
-        ImportUsersResponse response = wire.mirrors(PrivateApi.IMPORT_USERS, request, ImportUsersResponse.class);
+    private static ImportUsersResponse send(Wire wire, ImportUsersRequest request) {
+        ImportUsersResponse response;
+        try {
+            response = wire.mirrors(PrivateApi.IMPORT_USERS, request, ImportUsersResponse.class);
+        } catch (Unanswered e) {
+            throw new Unanswered(
+                    e.getMessage()
+                            + (request.dryRun()
+                                    ? " Nothing was changed."
+                                    : " The import may be partly applied; it is safe to repeat."),
+                    e);
+        }
         wire.check(response.errorCode(), response.errorMessage(), "Cannot import the users");
-        return response.users();
+        return response;
     }
 
-    private void printJson(SourceUsers input, List<ImportedUser> users) {
+    private void printJson(SourceUsers input, ImportUsersResponse response) {
         Map<String, Object> result = new LinkedHashMap<>();
         result.put("source", input.source());
         result.put("asOfMs", input.asOfMs());
         result.put("dryRun", dryRun);
         result.put(
                 "users",
-                users.stream()
+                response.users().stream()
                         .map(user -> new TreeMap<>(Map.of(
                                 "user", user.name(), "outcome", user.outcome().name())))
                         .toList());
+        result.put("warnings", response.notices().stream().map(Notice::text).toList());
+        result.put("notices", NoticeJson.of(response.notices()));
         screen.out().println(Json.write(result));
     }
 

@@ -14,6 +14,8 @@ import io.kagami.protocol.SourceUsers.Extent;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.security.ScramCredentials;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -185,6 +187,22 @@ class UserInputsTest {
                 .singleElement()
                 .matches(request ->
                         ((ImportUsersRequest) request).input().users().isEmpty());
+    }
+
+    @Test
+    void aWarningAndAnInterruptionAreReported() throws IOException {
+        Notice warning = StatusCode.USER_IMPORT_REVOKES.of("billing");
+        shell.cluster.answers.put(
+                PrivateApi.IMPORT_USERS, new ImportUsersResponse((short) 0, null, List.of(), List.of(warning)));
+        String list = Files.writeString(dir.resolve("list"), LIST).toString();
+        assertThat(shell.run("users", "import", "--secrets", list)).isZero();
+        assertThat(shell.err()).contains("billing", "--force");
+        assertThat(shell.run("users", "import", "--secrets", list, "--json")).isZero();
+        assertThat(shell.out()).contains(warning.code());
+
+        shell.cluster.unanswered = request -> !((ImportUsersRequest) request).dryRun();
+        assertThat(shell.run("users", "import", "--secrets", list)).isEqualTo(1);
+        assertThat(shell.err()).contains("partly", "repeat");
     }
 
     /** Appends a batch. A record is its type and the one-letter name of a user, and "end" is a snapshot's footer. */

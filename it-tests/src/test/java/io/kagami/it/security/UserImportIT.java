@@ -88,7 +88,8 @@ class UserImportIT {
                 nodes.awaitBrokers();
                 importAndFailOver();
                 assertLogins();
-                assertThat(nodes.node(1).http("/metrics").body()).contains("kagami_user_import_age_seconds{source=");
+                assertThat(nodes.node(1).http("/metrics").body())
+                        .doesNotContain("kagami_user_import_age_seconds{source=");
             }
         }
     }
@@ -156,6 +157,8 @@ class UserImportIT {
                     .isEqualTo(Map.of("DELETED", 1L, "UPDATED", 1L, "UNCHANGED", 198L, "SKIPPED_RESERVED", 1L));
             assertThat(importAs("admin", "--file=" + old).err()).contains(Errors.POLICY_VIOLATION.name());
             checkDuringTransaction();
+            assertThat(kagami.nodes().node(1).http("/metrics").body())
+                    .contains("kagami_user_import_age_seconds{source=");
             operator.done(PrivateApi.STOP_MIRROR_TOPICS, "m", TOPIC, "drain");
             kafka.process().kill(1);
         }

@@ -12,6 +12,7 @@ import io.kagami.broker.core.cluster.MirrorRecord.MirrorCreated;
 import io.kagami.broker.core.cluster.MirrorRecord.MirrorDeleted;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.security.Access;
+import io.kagami.broker.core.security.ImportWarnings;
 import io.kagami.mirror.MirrorEngine;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.config.admission.ConfigAdmission;
@@ -60,6 +61,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
@@ -132,7 +134,9 @@ public final class MirrorHandler {
                     "Forwarding needs the same release on every node. Finish the upgrade first.");
         }
         TopicRequest topics = new TopicRequest(request.topics(), request.exclude(), permits);
-        return sorted(coordinators.atCoordinator(request.mirror(), coordinator -> coordinator.forward(topics)));
+        return sorted(coordinators.atCoordinator(request.mirror(), coordinator -> coordinator.forward(topics)))
+                .thenApply(
+                        response -> permits.contains(Permit.OFF) ? response : warnOfImport(request.mirror(), response));
     }
 
     CompletionStage<MirrorResponse> salvage(MirrorTopicsRequest request) {
@@ -207,10 +211,44 @@ public final class MirrorHandler {
         }
         long timeoutMs = validTimeout(timeoutMs(request));
         TopicRequest selection = new TopicRequest(request.topics(), request.exclude(), permits);
-        return coordinators.run(
-                request.mirror(),
-                OperationRequest.stop(operationId(request), selection, timeoutMs)
-                        .withOffsetGap(validOffsetGap(request.offsetGap(), permits)));
+        return coordinators
+                .run(
+                        request.mirror(),
+                        OperationRequest.stop(operationId(request), selection, timeoutMs)
+                                .withOffsetGap(validOffsetGap(request.offsetGap(), permits)))
+                .thenApply(response -> warnOfImport(request.mirror(), response));
+    }
+
+    /** The warning comes first, because a full screen omits the last ones. */
+    private MirrorResponse warnOfImport(String mirror, MirrorResponse response) {
+        return ImportWarnings.ofMove(cluster.image(), mirror)
+                .filter(warning -> response.topics().stream().anyMatch(topic -> topic.errorCode() == 0))
+                .map(warning -> new MirrorResponse(
+                        response.errorCode(),
+                        response.errorMessage(),
+                        response.topics(),
+                        Stream.concat(Stream.of(warning.text()), response.warnings().stream())
+                                .toList(),
+                        response.operationId(),
+                        Stream.concat(Stream.of(warning), response.notices().stream())
+                                .toList()))
+                .orElse(response);
+    }
+
+    private MirrorOperation warnOfImport(String mirror, MirrorOperation operation) {
+        boolean stops = operation.kind() == MirrorOperation.Kind.STOP || operation.kind() == MirrorOperation.Kind.DRAIN;
+        return stops && operation.result() != null
+                ? new MirrorOperation(
+                        operation.id(),
+                        operation.kind(),
+                        operation.createdAtMs(),
+                        operation.state(),
+                        operation.done(),
+                        operation.total(),
+                        operation.idleMs(),
+                        warnOfImport(mirror, operation.result()),
+                        operation.waitingFor())
+                : operation;
     }
 
     /** @param offsets null for an estimate */
@@ -253,7 +291,12 @@ public final class MirrorHandler {
     CompletionStage<DescribeMirrorOperationsResponse> operations(DescribeMirrorOperationsRequest request) {
         return coordinators
                 .atCoordinator(request.mirror(), coordinator -> coordinator.operations(request.operationId()))
-                .thenApply(operations -> new DescribeMirrorOperationsResponse((short) 0, null, operations));
+                .thenApply(operations -> new DescribeMirrorOperationsResponse(
+                        (short) 0,
+                        null,
+                        operations.stream()
+                                .map(each -> warnOfImport(request.mirror(), each))
+                                .toList()));
     }
 
     static Set<Permit> validate(PrivateApi api, MirrorTopicsRequest request, Permit... possible) {

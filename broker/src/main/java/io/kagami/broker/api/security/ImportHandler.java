@@ -11,6 +11,7 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.SecurityChange.UsersImported;
 import io.kagami.broker.core.security.ImportPlan;
+import io.kagami.broker.core.security.ImportWarnings;
 import io.kagami.broker.net.Session;
 import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.MirrorError;
@@ -23,6 +24,7 @@ import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.security.ScramCredentials;
+import io.kagami.protocol.status.Notice;
 import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.List;
@@ -38,9 +40,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** ImportUsers. Kafka's own request takes a salted password, which the stored keys of a credential cannot yield. */
 public final class ImportHandler implements Handler {
+    private static final Logger LOG = LoggerFactory.getLogger(ImportHandler.class);
+
     /** Each import plans on a thread of its own. */
     private static final int RUNNING_MAX = 8;
 
@@ -78,7 +84,7 @@ public final class ImportHandler implements Handler {
                     Refusal refusal = MetadataErrors.refusalIn(failure);
                     return new ImportUsersResponse(
                             refusal.errorCode(),
-                            refusal.message() + " The import may be unfinished; it is safe to repeat.",
+                            refusal.message() + " The import may be partly applied; it is safe to repeat.",
                             List.of());
                 })
                 .thenCompose(response -> audit(body, response, session)
@@ -121,13 +127,17 @@ public final class ImportHandler implements Handler {
                     Errors.POLICY_VIOLATION,
                     doubt.get() + " If the input is right, preview it with --force --dry-run.");
         }
+        List<Notice> warnings = ImportWarnings.ofImport(current, request.input().source(), plan.outcomes()).stream()
+                .toList();
         CompletionStage<Void> done = CompletableFuture.completedFuture(null);
         if (!request.dryRun()) {
+            // The response may be lost, or go to a scheduled job whose output nobody reads.
+            warnings.forEach(warning -> LOG.warn("Importing users: {}", warning.text()));
             for (UsersImported part : plan.records(clock.millis(), ScramCredentials.randomSeed())) {
                 done = done.thenCompose(previous -> writer.importUsers(actor, part));
             }
         }
-        return done.thenApply(stored -> new ImportUsersResponse(Errors.NONE.code(), null, plan.outcomes()));
+        return done.thenApply(stored -> new ImportUsersResponse(Errors.NONE.code(), null, plan.outcomes(), warnings));
     }
 
     private CompletionStage<Void> audit(ImportUsersRequest request, ImportUsersResponse response, Session session) {

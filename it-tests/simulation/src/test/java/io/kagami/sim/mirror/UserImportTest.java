@@ -3,13 +3,19 @@ package io.kagami.sim.mirror;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.cluster.UserSource;
+import io.kagami.broker.core.security.ImportWarnings;
+import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.ImportUsersRequest;
 import io.kagami.protocol.MirrorMessages.ImportUsersResponse;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.SourceUsers;
 import io.kagami.protocol.SourceUsers.Extent;
 import io.kagami.protocol.security.ScramCredentials;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.RequestFailed;
+import io.kagami.sim.source.Target;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.OldNode;
 import io.kagami.sim.world.World;
@@ -20,10 +26,14 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Imports of users into three nodes. */
 class UserImportTest {
@@ -37,16 +47,19 @@ class UserImportTest {
                 .collect(Collectors.toMap(user -> "u" + user, user -> Map.of("SCRAM-SHA-256", credential)));
     }
 
-    private static Errors send(MirrorWorld world, int generation) {
+    private static ImportUsersResponse send(
+            MirrorWorld world, String source, int generation, boolean force, boolean dryRun) {
         SourceUsers input =
-                new SourceUsers("s", generation, generation, Extent.ALL, SourceUsers.listOf(users(generation)));
+                new SourceUsers(source, generation, generation, Extent.ALL, SourceUsers.listOf(users(generation)));
+        return world.operator.send(
+                PrivateApi.IMPORT_USERS,
+                new ImportUsersRequest(input, List.of(), true, force, dryRun),
+                ImportUsersResponse.class);
+    }
+
+    private static Errors send(MirrorWorld world, int generation) {
         try {
-            return Errors.forCode(world.operator
-                    .send(
-                            PrivateApi.IMPORT_USERS,
-                            new ImportUsersRequest(input, List.of(), true, false, false),
-                            ImportUsersResponse.class)
-                    .errorCode());
+            return Errors.forCode(send(world, "s", generation, false, false).errorCode());
         } catch (RequestFailed connectionLost) {
             return Errors.NETWORK_EXCEPTION;
         }
@@ -101,6 +114,56 @@ class UserImportTest {
             }
         });
         assertThat(results).contains(Errors.NETWORK_EXCEPTION);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void afterAMoveAnImportRevokesWithAWarningAndCanBeUndone(boolean hasClusterId) {
+        MirrorWorld.simulate(1, 3, Map.of(), world -> {
+            Notice advice = StatusCode.USER_IMPORT_COPIES_FENCES.of();
+            Predicate<Notice> revokes = notice -> notice.is(StatusCode.USER_IMPORT_REVOKES);
+            new Target(world.source);
+            world.source.create("t0", 1);
+            world.source.create("t1", 1);
+            world.startMirror();
+            world.awaitEqual();
+            world.run(5000);
+            String source = hasClusterId
+                    ? world.world.image().mirrors().get(MirrorWorld.MIRROR).sourceClusterId()
+                    : "s";
+            assertThat(world.operator.stop("t0", Permit.DRY_RUN).notices()).doesNotContain(advice);
+            send(world, source, 1, false, false);
+            assertThat(send(world, source, 2, false, false).notices()).isEmpty();
+            assertThat(ImportWarnings.hasMoved(world.world.image(), source)).isFalse();
+
+            for (String command : List.of("forward", "drain", "failover")) {
+                assertThat(world.operator
+                                .cli("mirrors", command, MirrorWorld.MIRROR, "--topics", "t0", "--dry-run")
+                                .err())
+                        .containsIgnoringWhitespaces(advice.text());
+            }
+            MirrorResponse failover = Operator.ok(world.operator.stop("t0"));
+            assertThat(failover.notices()).containsOnlyOnce(advice);
+            assertThat(world.operator
+                            .cli("mirrors", "wait", MirrorWorld.MIRROR, failover.operationId())
+                            .err())
+                    .containsIgnoringWhitespaces(advice.text());
+            assertThat(ImportWarnings.hasMoved(world.world.image(), source)).isTrue();
+            assertThat(ImportWarnings.hasMoved(world.world.image(), Uuid.ONE_UUID.toString()))
+                    .isFalse();
+
+            assertThat(send(world, source, 2, false, false).notices()).isEmpty();
+            assertThat(send(world, source, 3, false, true).notices()).anyMatch(revokes);
+            assertThat(send(world, source, 3, false, false).notices()).anyMatch(revokes);
+            assertThat(world.world.image().security().credentials()).isEqualTo(users(3));
+            send(world, source, 2, true, false);
+            assertThat(world.world.image().security().credentials()).isEqualTo(users(2));
+
+            assertThat(Operator.ok(world.operator.drain("t1", 30_000)).notices())
+                    .contains(advice);
+            Operator.ok(world.operator.delete());
+            assertThat(send(world, source, 4, false, false).notices()).anyMatch(revokes);
+        });
     }
 
     @Test
