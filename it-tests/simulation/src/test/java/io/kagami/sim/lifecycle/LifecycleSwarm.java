@@ -161,7 +161,7 @@ final class LifecycleSwarm {
             if (brief) {
                 swarm.runBrief();
             } else {
-                swarm.run();
+                swarm.run(new UserEvents(swarm.world, seed));
             }
             tally.add(seed, swarm.cutFacts());
         });
@@ -234,7 +234,7 @@ final class LifecycleSwarm {
         Health.awaitRecovery(world.simulated);
     }
 
-    private void run() {
+    private void run(UserEvents users) {
         Optional<Mistakes> mistakes = mix.mistakes()
                 ? Optional.of(new Mistakes(world, commands, faults, false, fate -> {}))
                 : Optional.empty();
@@ -250,6 +250,7 @@ final class LifecycleSwarm {
             if (step == faultsFrom) {
                 startFaults(FAULTS_MS);
             }
+            users.step();
             step();
             mistakes.ifPresent(Mistakes::step);
         }
@@ -273,6 +274,7 @@ final class LifecycleSwarm {
         }
         faults.corruption().audit();
         mistakes.ifPresent(Mistakes::check);
+        users.finish();
         if (world.oldNode != null && world.isUpgraded()) {
             world.outcomes.accept(Outcome.UPGRADE);
         }

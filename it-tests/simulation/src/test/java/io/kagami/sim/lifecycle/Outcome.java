@@ -13,6 +13,7 @@ enum Outcome {
     REMEDY,
     SHARE_ACKNOWLEDGEMENT,
     STREAMS_TASK,
+    USER_IMPORT,
     /** The node with the previous metadata version has restarted. */
     UPGRADE,
     TRANSACTION_IN_HANDOVER,

@@ -3,6 +3,7 @@ package io.kagami.sim.mirror;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.world.Invariant;
 import java.util.HashMap;
 import java.util.List;
@@ -43,7 +44,10 @@ public final class OperationAudit {
     /** A response with an error or a warning of its own may precede the stored result. */
     void onResponse(String id, MirrorResponse response) {
         if (response.errorCode() == 0
-                && response.warnings().isEmpty()
+                && response.warnings().size()
+                        == response.notices().stream()
+                                .filter(notice -> notice.is(StatusCode.USER_IMPORT_COPIES_FENCES))
+                                .count()
                 && auditor.image().incidents().recoveryIndex() == 0) {
             reported.put(id, response);
             compare(id);

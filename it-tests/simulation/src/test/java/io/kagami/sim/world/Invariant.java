@@ -50,6 +50,8 @@ public enum Invariant {
     SYNCED_OFFSETS,
     /** Quotas follow the source's, except for local ones and fences, and do not change while a topic is stopped. */
     SYNCED_QUOTAS,
+    /** After an acknowledged import of users, every node holds exactly its credentials. */
+    IMPORTED_USERS,
     /** Mirror states change as specified, and batches are appended only in MIRRORING. */
     MIRROR_STATES,
     /** A lag of 0 was true at its stated time. */
