@@ -53,8 +53,8 @@ final class CutKeeper {
     private static final int PARTITIONS_PER_MS = 4;
 
     private static final int EARLY_ROUNDS = 4;
-    /** A doubt about a log ends sooner with more barriers. So many rounds follow at twice the highest usual rate. */
-    private static final int DOUBT_ROUNDS = 12;
+    /** A doubt about a log ends sooner with more barriers. So many rounds follow in quick succession. */
+    private static final int DOUBT_ROUNDS = 24;
 
     private static final int ROUNDS_PER_HOLD = 4;
     /** The longest time between two discoveries while the cut waits for the same partitions. */
@@ -242,7 +242,7 @@ final class CutKeeper {
 
     private CompletableFuture<?> advance(CutSession current, List<LocalTopic> topics) {
         current.members().onRound(topics);
-        return current.round(this::onTruncations)
+        return current.round(isHurried(), this::onTruncations)
                 .exceptionallyCompose(failure -> {
                     // The tracker may have taken only part of its input.
                     invalid |= Causes.of(failure) instanceof Halt halt
@@ -324,10 +324,14 @@ final class CutKeeper {
     private long onSuccess() {
         roundsBehind = session == null || session.tracker().isCurrent() ? 0 : roundsBehind + 1;
         roundsInDoubt = session != null && session.tracker().isInDoubt() ? roundsInDoubt + 1 : 0;
-        if (roundsInDoubt > 0 && roundsInDoubt <= DOUBT_ROUNDS) {
-            return Math.max(ROUND_MS, roundMs() / 5) / 2;
+        if (isHurried()) {
+            return Math.max(ROUND_MS / 5, roundMs() / 10);
         }
         return roundsBehind > 0 && roundsBehind <= EARLY_ROUNDS ? Math.max(ROUND_MS, roundMs() / 5) : roundMs();
+    }
+
+    private boolean isHurried() {
+        return roundsInDoubt > 0 && roundsInDoubt <= DOUBT_ROUNDS;
     }
 
     /** As {@link #onSuccess}. */

@@ -271,9 +271,10 @@ final class CutSession {
     /**
      * Advances the tracker. Without the source, it still takes what the leaders have. Completes with why the source could not be read, if it could not.
      *
+     * @param hurried whether the next round follows so soon that this one need not wait for the mirror to pass its barrier
      * @param scanned is told the truncations of each partition that has any
      */
-    CompletableFuture<Optional<Throwable>> round(BiConsumer<MirrorPartition, Cuts> scanned) {
+    CompletableFuture<Optional<Throwable>> round(boolean hurried, BiConsumer<MirrorPartition, Cuts> scanned) {
         readFailure = null;
         if (mirror.executor().elapsedMs() >= bookmarkAtMs) {
             proposeBookmark();
@@ -285,7 +286,7 @@ final class CutSession {
                         .thenCompose(entered -> readBarrier())
                         .thenAccept(ends::complete)
                         .thenRun(members::compareIfDue))
-                .thenCompose(read -> flow.delay(SETTLE_MS))
+                .thenCompose(read -> flow.delay(hurried ? 0 : SETTLE_MS))
                 .thenCompose(settled -> tolerate(members::refresh))
                 .thenCompose(confirmed ->
                         confirmed ? CompletableFuture.allOf(tolerate(this::readOffsets), scan(scanned)) : scan(scanned))

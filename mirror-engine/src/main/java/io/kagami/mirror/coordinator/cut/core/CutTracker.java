@@ -495,7 +495,7 @@ public final class CutTracker {
     /** A piece that is not ambiguous is that of a commit before the tail, or of a waived one. A floor covers those already. */
     private void assume(TrackedPiece piece) {
         if (piece.isAmbiguous()) {
-            topics.doubt(piece.log()).onAssumed(piece, commits.count());
+            topics.doubt(piece.log()).onAssumed(piece, piece.possibleCommits());
         }
         if (succession != null) {
             succession.onAssumed(piece.offsets());

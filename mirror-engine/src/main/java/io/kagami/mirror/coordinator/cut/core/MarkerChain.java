@@ -188,7 +188,9 @@ final class MarkerChain {
             if (marker.piece != null && marker.low == marker.high && marker.low > 0) {
                 commits.get(marker.low - 1).pieces().add(marker.piece);
             } else if (marker.piece != null) {
-                marker.piece.onUnmatched(marker.high > 0);
+                if (marker.high > 0) {
+                    marker.piece.onAmbiguous(commits.get(marker.high - 1));
+                }
                 unmatched.accept(marker.piece);
             }
         }

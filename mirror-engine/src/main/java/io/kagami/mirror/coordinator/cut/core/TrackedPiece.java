@@ -13,7 +13,7 @@ final class TrackedPiece {
 
     private long endOffset;
     private long markerOffset = -1;
-    private boolean ambiguous;
+    private long possibleCommits;
 
     TrackedPiece(TrackedLog log, long producerId, long firstOffset) {
         this.log = log;
@@ -51,11 +51,16 @@ final class TrackedPiece {
 
     /** Whether its commit may be one of the tail, but cannot be found out. */
     boolean isAmbiguous() {
-        return ambiguous;
+        return possibleCommits > 0;
     }
 
-    void onUnmatched(boolean mayBeInTail) {
-        ambiguous = mayBeInTail;
+    /** If it is ambiguous, its commit is none after the first so many of the tail. */
+    long possibleCommits() {
+        return possibleCommits;
+    }
+
+    void onAmbiguous(Commit lastPossible) {
+        possibleCommits = lastPossible.number() + 1;
     }
 
     void onMarker(long offset) {

@@ -98,6 +98,21 @@ class MarkerChainTest {
     }
 
     @Test
+    void anAmbiguousPieceDoesNotConcernLaterCommits() {
+        commit(10, false);
+        Commit lastPossible = commit(12, false);
+        commit(14, false);
+        chain.add(1, null);
+        TrackedPiece piece = marker(3);
+        chain.add(5, null);
+        anchor(14, 6, 14);
+
+        assertThat(resolve(false)).isTrue();
+        assertThat(unmatched).containsExactly(piece);
+        assertThat(piece.possibleCommits()).isEqualTo(lastPossible.number() + 1);
+    }
+
+    @Test
     void anAnchorShowsThatAnEmptyMarkerIsADuplicate() {
         Commit commit = commit(10, false);
         chain.add(4, null);
