@@ -277,6 +277,7 @@ class LayeringTest {
         shortening.forEach((type, methods) -> methods.forEach(method -> assertThat(usersOutsideStorage(type, method))
                 .as("%s.%s", type, method)
                 .containsExactly("RecordRemover")));
+        assertThat(usersOutsideStorage("PartitionLog", "evictBelow")).isSubsetOf("RecordRemover");
         assertThat(usersOutsideStorage("LogDirectory", "delete|setAside")).isEmpty();
         assertThat(usersOutsideStorage("segment.Segment", ".*")).isEmpty();
         assertThat(usersOutsideStorage("OfflineTrim", "apply")).containsExactly("FreeSpaceCommand");
@@ -285,7 +286,7 @@ class LayeringTest {
     /** Storage must not offer another way to the same methods. */
     @Test
     void withinStorageOnlyALogShortensItself() {
-        assertThat(users("PartitionLog", "truncateTo|restartAt|advanceStart|deleteBelow|retain|compact")
+        assertThat(users("PartitionLog", "truncateTo|restartAt|advanceStart|deleteBelow|evictBelow|retain|compact")
                         .map(JavaClass::getSimpleName))
                 .containsOnly("RecordRemover", "PartitionLog", "SegmentedLog");
         assertThat(users("SegmentChain", "cutAt|restartAt|dropBelow|delete|replace")

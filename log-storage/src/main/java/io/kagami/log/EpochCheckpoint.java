@@ -42,6 +42,12 @@ final class EpochCheckpoint {
         return history.entries().size() == entries.size() ? Optional.of(history) : Optional.empty();
     }
 
+    static List<String> entries(EpochHistory epochs) {
+        return epochs.entries().stream()
+                .map(entry -> entry.epoch() + " " + entry.startOffset())
+                .toList();
+    }
+
     /** Writes nothing if both files are current. */
     static void write(Disk disk, Path directory, List<String> entries) throws IOException {
         Path file = directory.resolve(FileNames.EPOCHS);

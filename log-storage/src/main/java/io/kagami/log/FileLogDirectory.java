@@ -511,6 +511,7 @@ public final class FileLogDirectory implements LogDirectory {
                         TopicIdFiles.scrub(disk, directoryOf(log.name()), log.topicId(), check);
                         segmented.removals().scrub(check);
                         segmented.digests().scrub(check);
+                        segmented.eviction().scrub(check);
                     }
                 }
             }

@@ -69,7 +69,7 @@ final class FutureLog {
     /** Bytes of the log that are not here. */
     long missing(SegmentedView log) {
         Set<Segment> wanted = new HashSet<>(log.segments().all());
-        long missing = log.sizeInBytes();
+        long missing = log.localSizeInBytes();
         for (Copy copy : copies) {
             missing -= wanted.contains(copy.source) ? copy.segment.size() : 0;
         }

@@ -64,11 +64,16 @@ final class LogCleaning {
     /** Any thread. */
     Optional<DirtyRange> dirty(long nowMs, long bound) {
         LogOptions.Compaction policy = log.options().compaction();
-        if (!policy.enabled()) {
+        if (!policy.enabled() || hasEvicted()) {
             return Optional.empty();
         }
         SegmentedView view = log.view();
         return Optional.of(range(view, policy, nowMs, Math.min(bound, view.lastStableOffset())));
+    }
+
+    /** The removal of a tombstone would revive the evicted records of its key. */
+    private boolean hasEvicted() {
+        return !log.view().evicted().isEmpty();
     }
 
     private DirtyRange range(SegmentedView view, LogOptions.Compaction policy, long nowMs, long bound) {
@@ -116,7 +121,7 @@ final class LogCleaning {
     /** The picture; null when there is nothing to compact. Writer only. */
     private Taken take(long nowMs, LongSupplier bound) {
         LogOptions options = log.options();
-        if (!options.compaction().enabled() || log.offline()) {
+        if (!options.compaction().enabled() || log.offline() || hasEvicted()) {
             return null;
         }
         SegmentedView view = log.view();

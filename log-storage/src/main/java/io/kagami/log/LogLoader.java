@@ -56,7 +56,7 @@ final class LogLoader implements SegmentLoad.Sink {
     private final SegmentSettings settings;
     private final long nowMs;
     private final long producerExpiryMs;
-    private final ProducerTable seen = ProducerMemory.PROCESS.newTable();
+    private ProducerTable seen = ProducerMemory.PROCESS.newTable();
     private EpochHistory epochs = EpochHistory.EMPTY;
     private ProducerSnapshots.Loaded snapshot;
     private long unbrokenFrom;
@@ -64,6 +64,7 @@ final class LogLoader implements SegmentLoad.Sink {
     private RecoverySalvage salvage;
     private boolean createdSegment;
     private Optional<StartDigest> digest;
+    private EvictedRange evicted = EvictedRange.NONE;
     private List<DamagedRange> damage;
 
     /**
@@ -100,6 +101,7 @@ final class LogLoader implements SegmentLoad.Sink {
             ProducerSnapshots snapshots,
             long removedEnd,
             Optional<StartDigest> digest,
+            EvictedRange evicted,
             List<DamagedRange> damage) {}
 
     /** @param producerExpiryMs see {@link LogOptions} */
@@ -124,12 +126,20 @@ final class LogLoader implements SegmentLoad.Sink {
                 new ProducerSnapshots(disk, directory),
                 RemovalCheckpoint.ABSENT,
                 Optional.empty(),
+                evicted,
                 List.of());
     }
 
     State load(Before before, RecoverySalvage salvage) throws IOException {
         this.salvage = salvage;
         List<Path> listing = new SwapRecovery(disk, directory).run();
+        digest = DigestCheckpoint.read(disk, directory);
+        if (EvictionCheckpoint.isIn(directory, listing)) {
+            evicted = EvictionCheckpoint.recover(disk, directory, listing, startOffset(List.of(), before));
+            epochs = evicted.epochs();
+            createdSegment = segmentBases(listing).isEmpty();
+            listing = disk.list(directory);
+        }
         List<Long> bases = List.copyOf(segmentBases(listing));
         refuseIfGone(bases, listing, before);
 
@@ -141,7 +151,6 @@ final class LogLoader implements SegmentLoad.Sink {
         }
         removeLeftovers(listing);
         removedEnd = RemovalCheckpoint.read(disk, directory);
-        digest = DigestCheckpoint.read(disk, directory);
         damage = DamageCheckpoint.files(directory).stream().anyMatch(listing::contains)
                 ? DamageCheckpoint.read(disk, directory)
                 : List.of();
@@ -176,6 +185,9 @@ final class LogLoader implements SegmentLoad.Sink {
 
     /** Reads the headers of the whole log, and the bytes of what is doubtful. */
     private State walk(List<Long> bases, Before before, ProducerSnapshots snapshots) throws IOException {
+        if (!evicted.isEmpty()) {
+            resumeAfterEvicted(snapshots);
+        }
         snapshot = snapshots.load(firstDoubtful(bases, before));
         if (snapshot != null && !bases.isEmpty() && snapshot.offset() < bases.get(0)) {
             // it is of a log that was longer: what came between is unknown, and nobody may be refused for it
@@ -211,6 +223,7 @@ final class LogLoader implements SegmentLoad.Sink {
                     snapshots,
                     removedEnd,
                     digest,
+                    evicted,
                     damage);
         } catch (IOException | RuntimeException e) {
             snapshots.discard();
@@ -221,10 +234,25 @@ final class LogLoader implements SegmentLoad.Sink {
         }
     }
 
+    /** Without these producers, the rebuilt indexes would lack the aborts of evicted records. */
+    private void resumeAfterEvicted(ProducerSnapshots snapshots) throws IOException {
+        ProducerSnapshots.Loaded first = snapshots.load(evicted.endOffset());
+        if (first != null) {
+            seen.discard();
+            seen = first.table();
+        }
+        if (first == null || first.offset() != evicted.endOffset()) {
+            seen.discard();
+            throw new IOException(FileNames.of(directory, evicted.endOffset(), FileNames.SNAPSHOT)
+                    + " is missing or corrupt, so the transactions of the evicted records are unknown");
+        }
+    }
+
     private long startOffset(List<Long> bases, Before before) {
         long checkpointed = Math.max(
                 before.startOffset(), digest.map(StartDigest::startOffset).orElse(0L));
-        return Math.max(checkpointed, bases.isEmpty() ? 0 : bases.get(0));
+        long firstBase = bases.isEmpty() ? 0 : bases.get(0);
+        return Math.max(checkpointed, evicted.isEmpty() ? firstBase : evicted.startOffset());
     }
 
     /** A snapshot at or below it describes batches that are there for certain. */
@@ -275,7 +303,17 @@ final class LogLoader implements SegmentLoad.Sink {
                 boolean right = agree(known, list, start) && known.lastEpoch() >= epochs.lastEpoch();
                 state = right
                         ? new State(
-                                list, unbrokenFrom, start, end, known, producers, snapshots, removedEnd, digest, damage)
+                                list,
+                                unbrokenFrom,
+                                start,
+                                end,
+                                known,
+                                producers,
+                                snapshots,
+                                removedEnd,
+                                digest,
+                                evicted,
+                                damage)
                         : null;
                 if (!right) {
                     producers.discard();
@@ -284,7 +322,7 @@ final class LogLoader implements SegmentLoad.Sink {
             return state;
         } finally {
             if (state == null) {
-                epochs = EpochHistory.EMPTY;
+                epochs = evicted.epochs();
                 unbrokenFrom = bases.isEmpty() ? 0 : bases.get(0);
                 for (Segment segment : segments) {
                     segment.close();
@@ -569,9 +607,6 @@ final class LogLoader implements SegmentLoad.Sink {
     }
 
     static void writeEpochs(Disk disk, Path directory, EpochHistory epochs) throws IOException {
-        List<String> lines = epochs.entries().stream()
-                .map(entry -> entry.epoch() + " " + entry.startOffset())
-                .toList();
-        EpochCheckpoint.write(disk, directory, lines);
+        EpochCheckpoint.write(disk, directory, EpochCheckpoint.entries(epochs));
     }
 }

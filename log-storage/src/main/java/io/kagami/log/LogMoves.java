@@ -343,6 +343,7 @@ public final class LogMoves {
             move.copy.force();
             log.removals().copyTo(move.copy.directory());
             log.digests().copyTo(move.copy.directory());
+            log.eviction().copyTo(move.copy.directory());
             snapshots = ProducerSnapshots.open(disk, move.copy.directory());
             synchronized (from.monitor(name)) {
                 List<Segment> segments = log.view().segments().all();

@@ -7,10 +7,22 @@ import java.util.OptionalLong;
 /**
  * An immutable picture of one log, replaced at every change by the writer; any thread may use it and never waits.
  * Offsets are as in Kafka: start inclusive, end, high watermark and last stable offset exclusive. Every method that reads a segment throws
- * {@link StaleViewException} if that segment was deleted or closed after the view was taken.
+ * {@link StaleViewException} if that segment was deleted or closed after the view was taken. Every method whose result depends on evicted batches throws
+ * {@link NotLocalException}. Only fetches read batches here; all other code uses a {@link LogReader}.
  */
 public interface LogView {
+    /** The first offset that exists, on this disk or elsewhere. */
     long startOffset();
+
+    /** The first offset on this disk. It equals the start offset unless records were {@linkplain PartitionLog#evictBelow evicted}. */
+    default long localStartOffset() {
+        return startOffset();
+    }
+
+    /** The offsets between the two starts. */
+    default EvictedRange evicted() {
+        return EvictedRange.NONE;
+    }
 
     long endOffset();
 
@@ -23,7 +35,13 @@ public interface LogView {
     /** Largest record timestamp in ms and the base offset of its batch; empty when there is no batch. */
     Optional<TimestampOffset> maxTimestamp();
 
+    /** The size of the whole log, including its evicted range. */
     long sizeInBytes();
+
+    /** The size of the segments on this disk. */
+    default long localSizeInBytes() {
+        return sizeInBytes();
+    }
 
     /** The size of the batches that end at or above the offset. Reads an index. */
     long sizeFrom(long offset);

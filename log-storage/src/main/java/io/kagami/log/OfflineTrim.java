@@ -125,11 +125,17 @@ public final class OfflineTrim implements AutoCloseable {
                 .toList();
     }
 
-    /** None if a compaction or a repair is unfinished, because the next start would bring part of the deleted range back. */
+    /**
+     * None if a compaction or a repair is unfinished, because the next start would bring part of the deleted range back. None either after an
+     * eviction, because the evicted records would be deleted too.
+     */
     private List<Candidate> candidates(LogName log) throws IOException {
         Path directory = directoryOf(log);
-        if (disk.list(directory).stream()
-                .anyMatch(file -> file.toString().endsWith(FileNames.SWAP) || file.endsWith(Staging.COMMITTED))) {
+        List<Path> listing = disk.list(directory);
+        if (EvictionCheckpoint.isIn(directory, listing)
+                || listing.stream()
+                        .anyMatch(
+                                file -> file.toString().endsWith(FileNames.SWAP) || file.endsWith(Staging.COMMITTED))) {
             return List.of();
         }
         List<Long> bases = baseOffsets(directory);

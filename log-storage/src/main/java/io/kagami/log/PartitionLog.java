@@ -121,11 +121,41 @@ public interface PartitionLog {
     /**
      * Cuts everything at and above the offset; an offset inside a batch cuts the whole batch. The log then ends behind its last batch,
      * which may be below the offset. An offset below the start empties the log, which then begins there.
+     *
+     * @throws NotLocalException if the offset lies inside the evicted range, whose batches and producers the log does not know. Nothing has changed
+     *     then, and the caller truncates with {@link #restartAt(EvictedRange, ByteBuffer)}.
      */
     void truncateTo(long endOffset);
 
     /** Drops everything; the log is empty and starts and ends at the offset. */
     void restartAt(long offset);
+
+    /**
+     * Durably replaces the log by one that consists of an evicted range, so that appends continue at its end. A crash leaves the new log, or a
+     * shorter version of the old one.
+     *
+     * @param producers a producer snapshot at the end of the range
+     * @throws IllegalArgumentException if the range is empty or the snapshot is invalid; nothing has changed then
+     */
+    default void restartAt(EvictedRange range, ByteBuffer producers) {
+        throw new StorageFault("log " + name() + " takes no evicted range", null);
+    }
+
+    /**
+     * Durably removes the whole segments below the offset from this disk. The start offset, leader epochs and producers stay. The caller must have
+     * another copy of the records, and must know that the directory has format version 9. The last batch stays, and so does everything from the first
+     * unresolved damage on. A compacted log evicts nothing.
+     */
+    default void evictBelow(long offset) {}
+
+    /**
+     * Leases the segment with this offset. Empty if the offset is deleted, or if the segment is active, has unresolved damage or has no digest yet.
+     *
+     * @throws NotLocalException if the offset is evicted
+     */
+    default Optional<SealedSegment> sealedSegment(long offset) {
+        return Optional.empty();
+    }
 
     /** Moves the log start up (never down, never above the end); whole segments below it are deleted. */
     void advanceStart(long startOffset);

@@ -28,6 +28,14 @@ final class ProducerRebuild {
         return table;
     }
 
+    /** The producers before a segment, even if its snapshot is missing or corrupt. The table is only for writing a snapshot. */
+    static ProducerTable before(int index, ProducerSnapshots snapshots, SegmentList segments) throws IOException {
+        snapshots.write();
+        ProducerTable table = at(segments.get(index).baseOffset(), snapshots, segments.first(index), -1);
+        table.discard();
+        return table;
+    }
+
     /** @return false when a segment could not be read to its end, for a batch in it cannot be right */
     static boolean from(long offset, SegmentList segments, ProducerTable table) throws IOException {
         ByteBuffer window = BatchScan.threadWindow();

@@ -100,7 +100,7 @@ final class PromotionMarks {
     /** A copy of the last batch if it is a reset of this leader epoch, or else null. */
     private static ByteBuffer lastReset(LogView view, SegmentList segments, int leaderEpoch) throws IOException {
         long last = view.endOffset() - 1;
-        if (last < view.startOffset()) {
+        if (last < view.localStartOffset()) {
             return null;
         }
         Segment segment = segments.get(segments.floor(last));

@@ -1,5 +1,6 @@
 package io.kagami.log;
 
+import io.kagami.log.LogReader.Check;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.disk.Checkpoint;
@@ -167,6 +168,7 @@ public final class RetainedSegments {
      *
      * @param from the offset to which the log will be truncated, or 0 if it will be emptied
      * @param ahead whether to keep only the segment that needs a copy, while the log still grows
+     * @throws NotLocalException if some of those batches are evicted
      */
     public void retain(TailId key, String topic, long from, long to, boolean ahead) throws IOException {
         load();
@@ -181,6 +183,7 @@ public final class RetainedSegments {
                 continue;
             }
             SegmentedView view = log.view();
+            view.requireLocal(offset);
             SegmentList segments = view.segments();
             int index = segments.floor(Math.max(offset, view.startOffset()));
             Segment segment = segments.get(index);
@@ -229,29 +232,18 @@ public final class RetainedSegments {
 
     private long copy(SegmentedLog log, long from, long to, Path target) throws IOException {
         disk.delete(target);
-        long bytes = 0;
         try (DiskFile out = disk.open(target)) {
-            for (long offset = from; offset < to; ) {
-                LogView view = log.view();
-                Optional<LogSlice> found =
-                        view.readVerified(Math.max(offset, view.startOffset()), to, CHUNK_BYTES, true);
-                if (found.isEmpty()) {
-                    break;
+            new LogReader(log::view, Check.ALL, CHUNK_BYTES).scan(from, to, batches -> {
+                if (!log.space().admits(Writer.REWRITE, batches.remaining())) {
+                    throw new IOException("no space is left for a copy of one segment; free space on "
+                            + log.space().usage());
                 }
-                try (LogSlice slice = found.get()) {
-                    if (!log.space().admits(Writer.REWRITE, slice.sizeInBytes())) {
-                        throw new IOException("no space is left for a copy of one segment; free space on "
-                                + log.space().usage());
-                    }
-                    ByteBuffer batches = slice.read();
-                    offset = BatchWalker.walk(batches, false).nextOffset();
-                    out.write(batches, bytes);
-                    bytes += slice.sizeInBytes();
-                }
-            }
+                out.write(batches, out.size());
+                return true;
+            });
             out.force();
+            return out.size();
         }
-        return bytes;
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.kagami.log;
 
+import io.kagami.log.LogReader.Check;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.disk.Disk;
@@ -76,6 +77,7 @@ final class SalvageFiles {
      *
      * @throws StorageFault when the disk fails; there is no file then, or the one from before
      * @throws IllegalArgumentException when the log is cut meanwhile
+     * @throws NotLocalException when a part of the range is evicted
      */
     Optional<SalvageFile> copy(PartitionLog log, long from, long to) {
         return store(log, from, to, "", (temporary, digest) -> write(log, from, to, temporary, digest));
@@ -132,6 +134,9 @@ final class SalvageFiles {
             disk.forceDirectory(root.resolve(DIRECTORY));
             disk.forceDirectory(root);
             return Optional.of(new SalvageFile(file, sha256, bytes));
+        } catch (RuntimeException e) {
+            discard(temporary, e);
+            throw e;
         } catch (IOException e) {
             discard(temporary, e);
             throw new StorageFault(
@@ -149,7 +154,7 @@ final class SalvageFiles {
     }
 
     /** An incomplete copy would keep the disk full. */
-    private void discard(Path temporary, IOException failure) {
+    private void discard(Path temporary, Exception failure) {
         try {
             disk.delete(temporary);
         } catch (IOException e) {
@@ -158,38 +163,31 @@ final class SalvageFiles {
     }
 
     private long write(PartitionLog log, long from, long to, Path temporary, MessageDigest digest) throws IOException {
-        long bytes = 0;
-        long offset = from;
+        LogReader reader = new LogReader(log::view, Check.COLD, CHUNK_BYTES);
         Set<Long> open = new HashSet<>();
         try (DiskFile out = disk.open(temporary)) {
-            while (true) {
-                // a new view each time: retention may take the oldest segments away meanwhile
-                LogView view = log.view();
-                offset = Math.max(offset, view.startOffset());
-                boolean markersOnly = offset >= to;
-                if (offset >= view.endOffset() || (markersOnly && open.isEmpty())) {
-                    break;
-                }
-                long upperOffset = markersOnly ? view.endOffset() : to;
-                Optional<LogSlice> read = view.read(offset, upperOffset, CHUNK_BYTES, true);
-                if (read.isEmpty()) {
-                    offset = upperOffset;
-                    continue;
-                }
-                ByteBuffer chunk;
-                try (LogSlice slice = read.get()) {
-                    chunk = bytesOf(slice);
-                }
-                offset = nextOffset(chunk);
-                chunk = select(chunk, markersOnly, open);
-                digest.update(chunk.duplicate());
-                requireSpace(chunk.remaining());
-                out.write(chunk.duplicate(), bytes);
-                bytes += chunk.remaining();
+            long next = from;
+            if (next < log.view().endOffset()) {
+                next = reader.scan(next, to, batches -> {
+                    append(out, select(batches, false, open), digest);
+                    return true;
+                });
+            }
+            if (!open.isEmpty() && next < log.view().endOffset()) {
+                reader.scan(next, Long.MAX_VALUE, batches -> {
+                    append(out, select(batches, true, open), digest);
+                    return !open.isEmpty();
+                });
             }
             out.force();
+            return out.size();
         }
-        return bytes;
+    }
+
+    private void append(DiskFile out, ByteBuffer batches, MessageDigest digest) throws IOException {
+        digest.update(batches.duplicate());
+        requireSpace(batches.remaining());
+        out.write(batches, out.size());
     }
 
     /** Returns the batches that belong in the file, and updates the producers whose transactions are open in it. */
@@ -207,12 +205,6 @@ final class SalvageFiles {
         return markersOnly ? markers.flip() : batches;
     }
 
-    private static ByteBuffer bytesOf(LogSlice slice) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate(slice.sizeInBytes());
-        fill(slice.channel(), slice.position(), bytes);
-        return bytes.flip();
-    }
-
     private static void fill(FileChannel channel, long position, ByteBuffer into) throws IOException {
         long at = position;
         while (into.hasRemaining()) {
@@ -222,14 +214,6 @@ final class SalvageFiles {
             }
             at += got;
         }
-    }
-
-    private static long nextOffset(ByteBuffer batches) {
-        int last = 0;
-        for (int at = 0; at < batches.limit(); at += BatchHeader.sizeInBytes(batches, at)) {
-            last = at;
-        }
-        return BatchHeader.lastOffset(batches, last) + 1;
     }
 
     private String digestOf(Path file) throws IOException {

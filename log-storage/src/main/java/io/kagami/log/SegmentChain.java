@@ -4,6 +4,7 @@ import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.HeaderDigest;
 import io.kagami.log.core.ScarceFiles;
 import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.DiskAction;
 import io.kagami.log.disk.FileReason;
 import io.kagami.log.segment.AbortedCursor;
 import io.kagami.log.segment.BatchScan;
@@ -212,10 +213,11 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
         return loaded.endOffset();
     }
 
-    /** Removes all segments durably and begins anew at an offset. */
-    void restartAt(long offset, long nowMs) throws IOException {
+    /** Removes all segments durably, runs the action, and begins anew at an offset. */
+    void restartAt(long offset, long nowMs, DiskAction whileEmpty) throws IOException {
         mark.delete(segments.get(0).baseOffset());
         removeFrom(0);
+        whileEmpty.run();
         use(SegmentList.of(List.of(Segment.create(disk, directory, offset, settings, nowMs))));
         // an empty log is not forced again, and this file's name is all that tells where it begins
         disk.forceDirectory(directory);

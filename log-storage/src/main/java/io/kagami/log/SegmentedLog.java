@@ -7,6 +7,7 @@ import io.kagami.log.clean.Pace;
 import io.kagami.log.clean.Round;
 import io.kagami.log.clean.core.DirtyRange;
 import io.kagami.log.clean.core.RetentionPlan;
+import io.kagami.log.clean.core.SegmentFacts;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.ControlRecord;
@@ -17,6 +18,7 @@ import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.ProducerEntry.Batch;
 import io.kagami.log.core.ProducerFault;
 import io.kagami.log.core.ProducerFault.Reason;
+import io.kagami.log.core.ProducerSnapshot;
 import io.kagami.log.core.ProducerTable;
 import io.kagami.log.core.ProducerTable.Aborted;
 import io.kagami.log.disk.Disk;
@@ -58,6 +60,7 @@ final class SegmentedLog implements PartitionLog {
     private final LogCleaning cleaning;
     private final RemovalCheckpoint removals;
     private final DigestCheckpoint digests;
+    private final EvictionCheckpoint eviction;
     private final DamageCheckpoint damage;
     private final LogIntegrity integrity;
     private final DiskSpace space;
@@ -98,6 +101,7 @@ final class SegmentedLog implements PartitionLog {
         this.cleaning = new LogCleaning(this, chain, recovery, cleanedTo);
         this.removals = new RemovalCheckpoint(disk, directory, state.removedEnd(), cleanedTo, state.endOffset());
         this.digests = new DigestCheckpoint(disk, directory, state.digest());
+        this.eviction = new EvictionCheckpoint(disk, directory, state.evicted());
         this.damage = new DamageCheckpoint(disk, directory, state.damage());
         this.integrity = new LogIntegrity(this, state.damage().stream().anyMatch(DamagedRange::isPending));
         this.startOffset = state.startOffset();
@@ -424,7 +428,7 @@ final class SegmentedLog implements PartitionLog {
     @Override
     public void truncateTo(long newEnd) {
         requireOnline();
-        if (newEnd < startOffset) {
+        if (newEnd < startOffset || (newEnd == startOffset && newEnd < view.localStartOffset())) {
             restartAt(newEnd);
             return;
         }
@@ -433,6 +437,7 @@ final class SegmentedLog implements PartitionLog {
             publish();
             return;
         }
+        view.requireLocal(newEnd);
         long bytesBefore = chain.sizeInBytes();
         recent = RecentAppends.NONE;
         try {
@@ -478,28 +483,104 @@ final class SegmentedLog implements PartitionLog {
         if (offset < 0) {
             throw new IllegalArgumentException("log " + name + " cannot start at " + offset);
         }
+        restart(offset, EvictedRange.NONE, ProducerMemory.PROCESS.newTable());
+    }
+
+    @Override
+    public void restartAt(EvictedRange range, ByteBuffer snapshot) {
+        requireOnline();
+        if (range.isEmpty()) {
+            throw new IllegalArgumentException("log " + name + " cannot restart with an empty evicted range");
+        }
+        ProducerTable table = ProducerMemory.PROCESS.newTable();
+        try {
+            ProducerSnapshot.read(snapshot.slice(), range.endOffset(), table);
+        } catch (ProducerSnapshot.Unreadable e) {
+            table.discard();
+            throw new IllegalArgumentException(
+                    "log " + name + " cannot restart with this producer snapshot: " + e.getMessage(), e);
+        }
+        restart(range.startOffset(), range, table);
+    }
+
+    private void restart(long newStart, EvictedRange range, ProducerTable table) {
+        long offset = Math.max(newStart, range.endOffset());
+        table.atLeast(producers.maxProducerId());
         recent = RecentAppends.NONE;
         try {
-            digests.removeAbove(offset);
-            recovery.lowerTo(0, offset); // half way there, the log may end anywhere
-            snapshots.removeAbove(-1);
+            digests.removeAbove(newStart);
+            recovery.lowerTo(0, newStart); // half way there, the log may end anywhere
+            removeLocalSnapshots();
             cleaning.lowerTo(offset);
-            chain.restartAt(offset, clock.millis());
-            removals.onTruncated(0);
+            chain.restartAt(offset, clock.millis(), () -> {
+                storeEvicted(range, table);
+                removeLocalSnapshots();
+                snapshots.removeBelow(offset);
+            });
+            removals.onTruncated(range.endOffset());
             damage.onTruncated(0);
         } catch (IOException | InternalError e) {
+            table.discard();
             throw goOffline("restart", e);
         }
-        long maxProducerId = producers.maxProducerId();
         producers.discard();
-        producers = ProducerMemory.PROCESS.newTable();
-        producers.atLeast(maxProducerId);
-        epochs = EpochHistory.EMPTY;
-        startOffset = offset;
+        producers = table;
+        epochs = range.epochs();
+        startOffset = newStart;
         endOffset = offset;
-        recovery.startToWrite(offset);
+        recovery.startToWrite(newStart);
         LOG.atInfo().addKeyValue("log", name).addKeyValue("offset", offset).log("Log emptied and restarted");
         publishCut();
+    }
+
+    /** Keeps the snapshot at the end of the stored evicted range, which no batch on this disk could rebuild. */
+    private void removeLocalSnapshots() throws IOException {
+        snapshots.removeAbove(
+                eviction.stored().isEmpty() ? -1 : eviction.stored().endOffset());
+    }
+
+    private void storeEvicted(EvictedRange range, ProducerTable atItsEnd) throws IOException {
+        if (!range.isEmpty()) {
+            snapshots.takeUnlessStored(range.endOffset(), atItsEnd);
+            snapshots.write();
+        }
+        eviction.store(range);
+    }
+
+    @Override
+    public void evictBelow(long offset) {
+        requireOnline();
+        EvictedRange range = view.evictedBelow(offset);
+        if (options.compaction().enabled() || range.endOffset() <= view.localStartOffset()) {
+            return;
+        }
+        try {
+            chain.markFirstSegment();
+            storeEvicted(range, ProducerRebuild.before(chain.list().floor(range.endOffset()), snapshots, chain.list()));
+        } catch (IOException | InternalError e) {
+            throw goOffline(Fence.DELETE, e);
+        }
+        dropBelowStart();
+    }
+
+    @Override
+    public Optional<SealedSegment> sealedSegment(long offset) {
+        requireOnline();
+        if (offset < startOffset) {
+            return Optional.empty();
+        }
+        view.requireLocal(offset);
+        int index = chain.list().floor(offset);
+        if (!view.isSettled(index)
+                || chain.list().get(index).integrity().digest().isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(view.sealed(
+                    index, ProducerSnapshot.write(ProducerRebuild.before(index + 1, snapshots, chain.list()))));
+        } catch (IOException | InternalError e) {
+            throw goOffline("read the producers of", e);
+        }
     }
 
     @Override
@@ -510,6 +591,11 @@ final class SegmentedLog implements PartitionLog {
                     "log " + name + " cannot start at " + newStart + ", above its end " + endOffset);
         }
         if (newStart > startOffset) {
+            try {
+                eviction.onStartMoved(newStart);
+            } catch (IOException e) {
+                throw goOffline(Fence.DELETE, e);
+            }
             startOffset = newStart;
             recovery.startToWrite(newStart);
             epochs = epochs.truncateFromStart(newStart);
@@ -547,7 +633,8 @@ final class SegmentedLog implements PartitionLog {
 
     /** Also segments that were appended to when the start passed them, and were kept for that. */
     private void dropBelowStart() {
-        List<Segment> dropped = chain.dropBelow(startOffset);
+        List<Segment> dropped =
+                chain.dropBelow(Math.max(startOffset, eviction.stored().endOffset()));
         publish();
         if (dropped.isEmpty()) {
             return;
@@ -577,7 +664,11 @@ final class SegmentedLog implements PartitionLog {
     private RetentionPlan planRetention(long nowMs, long bound) {
         LogOptions.Retention policy = options.retention();
         RetentionPlan.Limits limits = new RetentionPlan.Limits(policy.enabled(), policy.ms(), policy.bytes());
-        return RetentionPlan.of(view.facts(), startOffset, Math.min(bound, endOffset), limits, nowMs);
+        List<SegmentFacts> facts = view.facts();
+        if (!view.evicted().isEmpty()) {
+            facts.add(0, view.evicted().asSegment());
+        }
+        return RetentionPlan.of(facts, startOffset, Math.min(bound, endOffset), limits, nowMs);
     }
 
     @Override
@@ -629,6 +720,10 @@ final class SegmentedLog implements PartitionLog {
 
     DigestCheckpoint digests() {
         return digests;
+    }
+
+    EvictionCheckpoint eviction() {
+        return eviction;
     }
 
     /**
@@ -864,6 +959,7 @@ final class SegmentedLog implements PartitionLog {
                 copied,
                 removals.copied(),
                 digests.stored(),
+                eviction.stored(),
                 view.damage());
     }
 
@@ -894,6 +990,7 @@ final class SegmentedLog implements PartitionLog {
                 name,
                 chain.list(),
                 startOffset,
+                eviction.stored(),
                 endOffset,
                 producers.lastStableOffset(endOffset),
                 epochs,

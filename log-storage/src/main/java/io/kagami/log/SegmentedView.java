@@ -4,6 +4,7 @@ import io.kagami.log.LogView.EpochEnd;
 import io.kagami.log.LogView.TimestampOffset;
 import io.kagami.log.clean.core.SegmentFacts;
 import io.kagami.log.core.EpochHistory;
+import io.kagami.log.core.HeaderDigest;
 import io.kagami.log.core.ProducerTable.Aborted;
 import io.kagami.log.disk.FileReason;
 import io.kagami.log.segment.AbortedSearch;
@@ -43,11 +44,12 @@ final class SegmentedView implements LogView {
     private final int lastSegmentBytes;
     private final TimeMark lastSegmentTime;
     private final long startOffset;
+    private final EvictedRange evicted;
     private final long endOffset;
     private final long lastStableOffset;
     private final EpochHistory epochs;
     private final long maxProducerId;
-    private final long sizeInBytes;
+    private final long localSizeInBytes;
     private final Removals removals;
     private final long compactedTo;
     private final long replacedTo;
@@ -60,11 +62,12 @@ final class SegmentedView implements LogView {
             LogName name,
             SegmentList segments,
             long startOffset,
+            EvictedRange evicted,
             long endOffset,
             long lastStableOffset,
             EpochHistory epochs,
             long maxProducerId,
-            long sizeInBytes,
+            long localSizeInBytes,
             Removals removals,
             long compactedTo,
             long replacedTo,
@@ -77,11 +80,12 @@ final class SegmentedView implements LogView {
         this.lastSegmentBytes = segments.last().size();
         this.lastSegmentTime = segments.last().latest();
         this.startOffset = startOffset;
+        this.evicted = evicted;
         this.endOffset = endOffset;
         this.lastStableOffset = Math.max(startOffset, lastStableOffset);
         this.epochs = epochs;
         this.maxProducerId = maxProducerId;
-        this.sizeInBytes = sizeInBytes;
+        this.localSizeInBytes = localSizeInBytes;
         this.removals = removals;
         this.compactedTo = compactedTo;
         this.replacedTo = replacedTo;
@@ -169,6 +173,65 @@ final class SegmentedView implements LogView {
     }
 
     @Override
+    public long localStartOffset() {
+        return Math.max(startOffset, evicted.endOffset());
+    }
+
+    @Override
+    public EvictedRange evicted() {
+        return evicted.within(startOffset, endOffset);
+    }
+
+    /** Throws if a record at or above the offset is evicted. */
+    void requireLocal(long offset) {
+        if (offset < evicted.endOffset() && startOffset < evicted.endOffset()) {
+            throw new NotLocalException(name, Math.max(offset, startOffset), evicted.endOffset());
+        }
+    }
+
+    /** Whether the segment is sealed, and neither a repair nor the ledger still has to deal with it. */
+    boolean isSettled(int index) {
+        Segment segment = segments.get(index);
+        return index + 1 < segments.count()
+                && !segment.integrity().isSuspect()
+                && damageIn(segment.baseOffset(), endOffsetOf(index)).stream()
+                        .noneMatch(range -> range.isPending() || range.isUnrecordedLoss());
+    }
+
+    /** The evicted range after {@link PartitionLog#evictBelow}. */
+    EvictedRange evictedBelow(long offset) {
+        EvictedRange range = evicted();
+        List<SegmentFacts> facts = facts();
+        for (int i = segments.floor(startOffset);
+                isSettled(i) && endOffsetOf(i) <= Math.min(offset, endOffset - 1);
+                i++) {
+            range = new EvictedRange(
+                    startOffset,
+                    endOffsetOf(i),
+                    range.sizeInBytes() + limit(i),
+                    Math.max(range.maxTimestampMs(), facts.get(i).largestTimestampMs()),
+                    epochs);
+        }
+        return range;
+    }
+
+    /** Leases a settled segment that has a digest. */
+    SealedSegment sealed(int index, ByteBuffer producers) {
+        Segment segment = segments.get(index);
+        long base = segment.baseOffset();
+        long end = endOffsetOf(index);
+        HeaderDigest digest = segment.integrity().digest().orElseThrow();
+        lease(segment);
+        return new SealedSegment(
+                base,
+                end,
+                new SegmentSlice(segment, 0, limit(index), base),
+                digest,
+                epochs.truncateFromStart(base).truncateFromEnd(end),
+                producers);
+    }
+
+    @Override
     public long endOffset() {
         return endOffset;
     }
@@ -185,7 +248,12 @@ final class SegmentedView implements LogView {
 
     @Override
     public long sizeInBytes() {
-        return sizeInBytes;
+        return localSizeInBytes + evicted().sizeInBytes();
+    }
+
+    @Override
+    public long localSizeInBytes() {
+        return localSizeInBytes;
     }
 
     @Override
@@ -194,6 +262,10 @@ final class SegmentedView implements LogView {
         if (from >= endOffset) {
             return 0;
         }
+        if (from == startOffset && from < localStartOffset()) {
+            return sizeInBytes();
+        }
+        requireLocal(from);
         int first = segments.floor(from);
         long bytes = 0;
         for (int i = first + 1; i < segments.count(); i++) {
@@ -229,6 +301,9 @@ final class SegmentedView implements LogView {
             if (mark.timestampMs() >= 0 && (best == null || mark.timestampMs() > best.timestampMs())) {
                 best = new TimestampOffset(mark.timestampMs(), mark.baseOffset());
             }
+        }
+        if (best == null || best.timestampMs() <= evicted.maxTimestampMs()) {
+            requireLocal(startOffset);
         }
         return Optional.ofNullable(best);
     }
@@ -274,7 +349,7 @@ final class SegmentedView implements LogView {
 
     @Override
     public Optional<MemorySlice> readRecent(long offset, int bytesMax, boolean atLeastOne, boolean verified) {
-        return offset < startOffset || !damageIn(offset, endOffset).isEmpty()
+        return offset < localStartOffset() || !damageIn(offset, endOffset).isEmpty()
                 ? Optional.empty()
                 : recent.read(offset, bytesMax, atLeastOne, verified);
     }
@@ -308,6 +383,7 @@ final class SegmentedView implements LogView {
         if (offset >= Math.min(upperOffset, endOffset)) {
             return Optional.empty();
         }
+        requireLocal(offset);
         for (int i = segments.floor(offset); i < segments.count(); i++) {
             Segment segment = segments.get(i);
             if (segment.baseOffset() >= upperOffset || (!atLeastOne && !segment.hasDescriptor())) {
@@ -394,6 +470,7 @@ final class SegmentedView implements LogView {
         if (offset <= startOffset || offset >= endOffset) {
             return Math.min(offset, endOffset);
         }
+        requireLocal(offset);
         int index = segments.floor(offset);
         Segment segment = segments.get(index);
         lease(segment);
@@ -408,6 +485,9 @@ final class SegmentedView implements LogView {
 
     @Override
     public Optional<LogSlice> batchAtOrAfter(long timestampMs) {
+        if (timestampMs <= evicted.maxTimestampMs()) {
+            requireLocal(startOffset);
+        }
         for (int i = segments.floor(startOffset); i < segments.count(); i++) {
             Segment segment = segments.get(i);
             TimeMark mark = i == segments.count() - 1 ? lastSegmentTime : segment.latest();
@@ -454,6 +534,7 @@ final class SegmentedView implements LogView {
 
     @Override
     public List<AbortedTxn> abortedIn(long fromOffset, long toOffset, int countMax) {
+        requireLocal(fromOffset);
         try {
             List<AbortedTxn> found = new ArrayList<>();
             for (Aborted entry : AbortedSearch.overlapping(segments, fromOffset, toOffset, countMax)) {

@@ -126,7 +126,7 @@ public final class Meters implements RequestObserver {
     private static double logBytes(PartitionTable table) {
         return table.all().stream()
                 .filter(Partition::readable)
-                .mapToDouble(each -> each.view().sizeInBytes())
+                .mapToDouble(each -> each.view().localSizeInBytes())
                 .sum();
     }
 

@@ -41,7 +41,7 @@ final class PartitionMeters implements HighWatermarks {
                         "kagami_partition_high_watermark",
                         each.watermarksAreCurrent() ? (double) each.highWatermark() : Double.NaN,
                         labels);
-                samples.add("kagami_partition_size_bytes", (double) view.sizeInBytes(), labels);
+                samples.add("kagami_partition_size_bytes", (double) view.localSizeInBytes(), labels);
             }
         }
     }

@@ -1,12 +1,12 @@
 package io.kagami.broker.partition;
 
-import io.kagami.log.LogSlice;
+import io.kagami.log.LogReader;
+import io.kagami.log.LogReader.Check;
 import io.kagami.log.LogView;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.RecordBatches;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Reads the log of an internal topic in bounded chunks, and verifies the checksums. */
@@ -20,23 +20,13 @@ public final class CheckedBatches {
 
     /** Passes on the batches of one chunk, and returns the offset of the next chunk. Each call advances or fails. */
     public static long readChunk(LogView view, long offset, long endOffset, Consumer<BatchView> reader) {
-        Optional<LogSlice> found =
-                view.readVerified(Math.max(offset, view.startOffset()), endOffset, CHUNK_BYTES, true);
-        if (found.isEmpty()) {
-            return endOffset;
-        }
-        long next = offset;
-        try (LogSlice slice = found.get()) {
-            for (BatchView batch : RecordBatches.of(slice.read())) {
-                reader.accept(batch);
-                next = batch.lastOffset() + 1;
-            }
+        try {
+            return new LogReader(view, Check.ALL, CHUNK_BYTES).scan(offset, endOffset, batches -> {
+                RecordBatches.of(batches).forEach(reader);
+                return false;
+            });
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        if (next <= offset) {
-            throw new IllegalStateException("no batch after offset " + offset + " could be read");
-        }
-        return next;
     }
 }

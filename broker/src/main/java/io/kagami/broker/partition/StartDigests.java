@@ -1,7 +1,6 @@
 package io.kagami.broker.partition;
 
-import io.kagami.log.LogSlice;
-import io.kagami.log.LogView;
+import io.kagami.log.LogReader;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.StartDigest;
 import io.kagami.log.StorageFault;
@@ -26,19 +25,15 @@ final class StartDigests {
 
     /** A damaged segment must stay deletable, so a failed read does not fail the deletion. */
     private static int digest(PartitionLog log, long offset) {
-        LogView view = log.view();
         try {
-            Optional<LogSlice> batch = view.read(offset, Long.MAX_VALUE, 1, true);
+            Optional<ByteBuffer> batch = LogReader.batchAt(log.view(), offset);
             if (batch.isEmpty()) {
                 return SameRecords.NO_DIGEST;
             }
-            try (LogSlice slice = batch.get()) {
-                ByteBuffer bytes = slice.read();
-                if (BatchWalker.walk(bytes, true).batches() == 0) {
-                    throw new IOException("the batch is corrupt");
-                }
-                return SameRecords.digest(bytes, offset);
+            if (BatchWalker.walk(batch.get(), true).batches() == 0) {
+                throw new IOException("the batch is corrupt");
             }
+            return SameRecords.digest(batch.get(), offset);
         } catch (IOException | StorageFault e) {
             LOG.atWarn()
                     .addKeyValue("log", log.name())

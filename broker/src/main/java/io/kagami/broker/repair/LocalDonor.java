@@ -2,15 +2,16 @@ package io.kagami.broker.repair;
 
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.partition.Replica;
-import io.kagami.log.LogSlice;
+import io.kagami.log.LogReader;
+import io.kagami.log.LogReader.Check;
 import io.kagami.log.LogView;
+import io.kagami.log.NotLocalException;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
 import io.kagami.log.repair.Donor.Chunk;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -37,7 +38,7 @@ record LocalDonor(Partitions partitions, Executor reader) implements RepairCalls
             return Chunk.NONE;
         }
         try {
-            ByteBuffer batches = range.from() < view.startOffset() ? ByteBuffer.allocate(0) : read(view, range);
+            ByteBuffer batches = read(view, range);
             requireSettled(replica, range);
             return new Chunk(
                     view.startOffset(),
@@ -45,18 +46,18 @@ record LocalDonor(Partitions partitions, Executor reader) implements RepairCalls
                     view.endOffset(),
                     replica.watermarks(view).high(),
                     view.removals());
-        } catch (IOException | StorageFault | StaleViewException e) {
+        } catch (IOException | StorageFault | StaleViewException | NotLocalException e) {
             throw new Refused(Errors.KAFKA_STORAGE_ERROR.code(), e.getMessage());
         }
     }
 
     private static ByteBuffer read(LogView view, Range range) throws IOException {
-        Optional<LogSlice> found = view.readForRepair(range.from(), range.to(), CHUNK_BYTES);
-        if (found.isEmpty()) {
+        LogReader.Result result = new LogReader(view, Check.FOR_REPAIR, CHUNK_BYTES).read(range.from(), range.to());
+        if (result instanceof LogReader.Deleted) {
             return ByteBuffer.allocate(0);
         }
-        try (LogSlice slice = found.get()) {
-            return slice.read();
+        try (LogReader.Chunk chunk = result.orThrow()) {
+            return chunk.bytes();
         }
     }
 

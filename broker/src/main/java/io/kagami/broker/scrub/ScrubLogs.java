@@ -46,7 +46,7 @@ final class ScrubLogs {
 
     private static long size(Partition replica) {
         try {
-            return replica.view().sizeInBytes();
+            return replica.view().localSizeInBytes();
         } catch (StorageFault offline) {
             return 0; // The pass reports the fault when it reaches the log.
         }

@@ -23,7 +23,6 @@ import io.kagami.broker.core.mirror.StoreKey;
 import io.kagami.broker.mirror.ledger.LedgerCalls;
 import io.kagami.broker.mirror.ledger.LedgerCalls.Line;
 import io.kagami.broker.mirror.ledger.LedgerStore;
-import io.kagami.broker.mirror.shard.LogBytes;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.mirror.state.StateCalls;
 import io.kagami.broker.mirror.state.StateCalls.Change;
@@ -39,6 +38,7 @@ import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogOptions;
+import io.kagami.log.LogReader;
 import io.kagami.log.LogView;
 import io.kagami.log.disk.DiskWatch;
 import io.kagami.mirror.core.Cuts;
@@ -473,7 +473,8 @@ class StoresTest {
         for (int number = 0; number < cluster.image().topics().get(topic).partitions(); number++) {
             LogView view = partitions.get(topic, number).orElseThrow().view();
             if (view.endOffset() > 0) {
-                RecordBatches.of(LogBytes.read(view, 0, Integer.MAX_VALUE)).forEach(batches::add);
+                new LogReader(view, LogReader.Check.COLD, Integer.MAX_VALUE)
+                        .scan(0, view.endOffset(), bytes -> batches.addAll(RecordBatches.of(bytes)));
             }
         }
         return batches;

@@ -1,6 +1,6 @@
 package io.kagami.mirror.align;
 
-import io.kagami.log.LogSlice;
+import io.kagami.log.LogReader;
 import io.kagami.log.LogView;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.core.config.SourceRetention;
@@ -52,9 +52,7 @@ record ExpiryCheck(LeaderContext mirror, SourceCluster source, RecopyCheck.Log l
         if (keptFromMs < 0 || !hasMirrored(view)) {
             return false;
         }
-        try (LogSlice kept = view.batchAtOrAfter(keptFromMs).orElse(null)) {
-            return (kept == null ? view.endOffset() : kept.firstBatchOffset()) > view.startOffset();
-        }
+        return LogReader.offsetAtOrAfter(view, keptFromMs).orElse(view.endOffset()) > view.startOffset();
     }
 
     private boolean hasMirrored(LogView view) {

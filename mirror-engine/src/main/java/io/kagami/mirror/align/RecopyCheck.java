@@ -1,6 +1,8 @@
 package io.kagami.mirror.align;
 
-import io.kagami.log.LogSlice;
+import io.kagami.log.LogReader;
+import io.kagami.log.LogReader.Check;
+import io.kagami.log.LogReader.Chunk;
 import io.kagami.log.LogView;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.LeaderContext;
@@ -25,7 +27,6 @@ import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.mirror.status.TruncationPreview.RecopyReason;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -113,10 +114,9 @@ final class RecopyCheck {
 
     /** The offset itself, or the end of the batch that it would split. It blocks on the disk. */
     private static long batchBoundary(LogView view, long offset) {
-        try (LogSlice slice = view.read(offset - 1, offset, 1, true).orElse(null)) {
-            return slice == null
-                    ? offset
-                    : BatchHeader.lastOffset(slice.readInto(ByteBuffer.allocate(slice.sizeInBytes())), 0) + 1;
+        try (Chunk chunk =
+                new LogReader(view, Check.COLD, 1).read(offset - 1, offset).orThrow()) {
+            return chunk.isEmpty() ? offset : BatchHeader.lastOffset(chunk.bytes(), 0) + 1;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -1,6 +1,7 @@
 package io.kagami.mirror.leader;
 
 import io.kagami.log.LogView;
+import io.kagami.log.NotLocalException;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
 import io.kagami.mirror.LeaderContext;
@@ -139,7 +140,7 @@ final class CutLogs {
                 LogScan result = read(job, headers, piecesLeft);
                 piecesLeft -= result.pieces().size();
                 results.put(job.scan().partition(), result);
-            } catch (StaleViewException | StorageFault e) {
+            } catch (StaleViewException | StorageFault | NotLocalException e) {
                 // The next round repeats the scan. The log reports its own damage, and the cut names a partition that
                 // holds it back.
                 LOG.atDebug()

@@ -1,12 +1,13 @@
 package io.kagami.mirror.leader;
 
-import io.kagami.log.LogSlice;
+import io.kagami.log.LogReader;
+import io.kagami.log.LogReader.Check;
+import io.kagami.log.LogReader.Chunk;
 import io.kagami.log.LogView;
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
 import io.kagami.mirror.core.cut.HeaderReader;
-import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -34,23 +35,24 @@ final class LogHeaders {
      * @param bytesMax it stops once the batches add up to this
      */
     long read(LogView view, long fromOffset, long toOffset, long bytesMax, HeaderReader reader) {
+        LogReader log = new LogReader(view, Check.COLD, sliceBytes);
         long offset = fromOffset;
         for (long bytes = 0; offset < toOffset && bytes < bytesMax; ) {
-            try (LogSlice slice = view.read(offset, toOffset, sliceBytes, true).orElse(null)) {
-                if (slice == null) {
+            try (Chunk chunk = log.read(offset, toOffset).orThrow()) {
+                if (chunk.isEmpty()) {
                     return toOffset;
                 }
                 window.limit(0);
                 int windowPosition = 0;
-                for (int position = 0, size = 0; position < slice.sizeInBytes(); position += size) {
-                    if (Math.min(slice.sizeInBytes(), position + HEADER_BYTES) > windowPosition + window.limit()) {
-                        fill(slice, position, size > WINDOW_BYTES ? HEADER_BYTES : WINDOW_BYTES);
+                for (int position = 0, size = 0; position < chunk.sizeInBytes(); position += size) {
+                    if (Math.min(chunk.sizeInBytes(), position + HEADER_BYTES) > windowPosition + window.limit()) {
+                        fill(chunk, position, size > WINDOW_BYTES ? HEADER_BYTES : WINDOW_BYTES);
                         windowPosition = position;
                     }
                     int at = position - windowPosition;
                     size = BatchHeader.sizeInBytes(window, at);
                     if (size < BatchHeader.V0_MIN
-                            || size > slice.sizeInBytes() - position
+                            || size > chunk.sizeInBytes() - position
                             || BatchHeader.lastOffset(window, at) < offset) {
                         throw new StorageFault("the batch at offset " + offset + " is damaged", null);
                     }
@@ -59,7 +61,7 @@ final class LogHeaders {
                         return offset;
                     }
                 }
-                bytes += slice.sizeInBytes();
+                bytes += chunk.sizeInBytes();
             } catch (IOException e) {
                 throw new StorageFault("cannot read the batch at offset " + offset + ": " + e.getMessage(), e);
             }
@@ -67,13 +69,7 @@ final class LogHeaders {
         return offset;
     }
 
-    private void fill(LogSlice slice, int position, int bytes) throws IOException {
-        window.clear().limit(Math.min(bytes, slice.sizeInBytes() - position));
-        while (window.hasRemaining()) {
-            if (slice.channel().read(window, slice.position() + position + window.position()) < 0) {
-                throw new EOFException("the segment ends before its batches do");
-            }
-        }
-        window.flip();
+    private void fill(Chunk chunk, int position, int bytes) throws IOException {
+        chunk.readInto(window.clear().limit(Math.min(bytes, chunk.sizeInBytes() - position)), position);
     }
 }

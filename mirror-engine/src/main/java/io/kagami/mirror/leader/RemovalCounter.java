@@ -1,6 +1,8 @@
 package io.kagami.mirror.leader;
 
-import io.kagami.log.LogSlice;
+import io.kagami.log.LogReader;
+import io.kagami.log.LogReader.Check;
+import io.kagami.log.LogReader.Chunk;
 import io.kagami.log.LogView;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.status.RemovalCount;
@@ -10,7 +12,6 @@ import io.kagami.protocol.records.RecordBatches;
 import io.kagami.protocol.records.RecordView;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -80,14 +81,12 @@ final class RemovalCounter {
     }
 
     private long youngerThan(LogView view, long ageMs) {
-        try (LogSlice first = view.batchAtOrAfter(Math.max(0, nowMs - ageMs)).orElse(null)) {
-            return first == null ? view.endOffset() : first.firstBatchOffset();
-        }
+        return LogReader.offsetAtOrAfter(view, Math.max(0, nowMs - ageMs)).orElse(view.endOffset());
     }
 
     /** Every record below the new start offset goes. From there to the end offset, the latest value of each key stays. */
     private final class Scan {
-        private final LogView view;
+        private final LogReader log;
         private final long startOffset;
         private final long endOffset;
         private final Set<UUID> liveKeys = new HashSet<>();
@@ -96,26 +95,25 @@ final class RemovalCounter {
         private boolean overflowed;
 
         Scan(LogView view, long startOffset, long endOffset) {
-            this.view = view;
+            this.log = new LogReader(view, Check.ALL, READ_BYTES);
             this.startOffset = startOffset;
             this.endOffset = endOffset;
             this.offset = view.startOffset();
         }
 
         void read() {
-            try (LogSlice slice =
-                    view.readVerified(offset, endOffset, READ_BYTES, true).orElse(null)) {
-                if (slice == null) {
+            try (Chunk chunk = log.read(offset, endOffset).orThrow()) {
+                if (chunk.isEmpty()) {
                     offset = endOffset;
                     return;
                 }
-                bytesLeft -= slice.sizeInBytes();
-                CommitFilter filter = new CommitFilter(view.abortedIn(slice).stream()
+                bytesLeft -= chunk.sizeInBytes();
+                CommitFilter filter = new CommitFilter(chunk.aborted().stream()
                         .map(aborted -> new AbortedTransaction()
                                 .setProducerId(aborted.producerId())
                                 .setFirstOffset(aborted.firstOffset()))
                         .toList());
-                for (BatchView batch : RecordBatches.of(slice.readInto(ByteBuffer.allocate(slice.sizeInBytes())))) {
+                for (BatchView batch : RecordBatches.of(chunk.bytes())) {
                     if (filter.isCommitted(batch)) {
                         batch.forEach(INFLATED_BYTES_MAX, this::add);
                     }

@@ -1,6 +1,6 @@
 package io.kagami.mirror.leader;
 
-import io.kagami.log.LogSlice;
+import io.kagami.log.LogReader;
 import io.kagami.log.LogView;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.LeaderContext;
@@ -36,9 +36,7 @@ record UnexpiredRecords(LeaderContext mirror, Deletion deletion, SourceRetention
     private boolean hasRecord(LogView view, long fromOffset, long keptFromMs) {
         long first = Math.max(fromOffset, view.startOffset());
         if (keptFromMs >= 0) {
-            try (LogSlice kept = view.batchAtOrAfter(keptFromMs).orElse(null)) {
-                first = kept == null ? endIn(view) : Math.max(first, kept.firstBatchOffset());
-            }
+            first = Math.max(first, LogReader.offsetAtOrAfter(view, keptFromMs).orElse(endIn(view)));
         }
         AtomicBoolean found = new AtomicBoolean();
         new LogHeaders(SLICE_BYTES).read(view, first, endIn(view), Long.MAX_VALUE, (header, at, control) -> {

@@ -1,6 +1,8 @@
 package io.kagami.mirror.push;
 
-import io.kagami.log.LogSlice;
+import io.kagami.log.LogReader;
+import io.kagami.log.LogReader.Check;
+import io.kagami.log.LogReader.Chunk;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
@@ -14,7 +16,6 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.function.LongFunction;
 import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
@@ -66,13 +67,12 @@ record Batches(List<Batch> all, long nextOffset) {
      */
     static Batches read(LeaderLog log, long from, int bytesMax, IntFunction<ByteBuffer> buffers) {
         long end = log.lastStableOffset();
-        Optional<LogSlice> found = log.view().read(from, end, bytesMax, true);
-        if (found.isEmpty()) {
-            return new Batches(List.of(), end);
-        }
-        try (LogSlice slice = found.get()) {
-            Batches read =
-                    of(slice.readInto(buffers.apply(slice.sizeInBytes())), next -> aborted(log, from, next), end);
+        try (Chunk chunk =
+                new LogReader(log.view(), Check.COLD, bytesMax).read(from, end).orThrow()) {
+            if (chunk.isEmpty()) {
+                return new Batches(List.of(), end);
+            }
+            Batches read = of(chunk.readInto(buffers.apply(chunk.sizeInBytes()), 0), next -> aborted(chunk), end);
             if (read.nextOffset() <= from || read.nextOffset() > log.view().endOffset()) {
                 throw new MalformedRecords("the batches end at offset " + read.nextOffset());
             }
@@ -84,8 +84,8 @@ record Batches(List<Batch> all, long nextOffset) {
         }
     }
 
-    private static List<AbortedTransaction> aborted(LeaderLog log, long from, long to) {
-        return log.view().abortedIn(from, to).stream()
+    private static List<AbortedTransaction> aborted(Chunk chunk) {
+        return chunk.aborted().stream()
                 .map(each -> new AbortedTransaction()
                         .setProducerId(each.producerId())
                         .setFirstOffset(each.firstOffset()))

@@ -1,6 +1,6 @@
 package io.kagami.mirror.push;
 
-import io.kagami.log.LogSlice;
+import io.kagami.log.LogReader;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.push.PushProgress;
@@ -50,9 +50,6 @@ record Deletions(int partition, DestinationConfigs configs, long nowMs) {
         if (retentionMs < 0) {
             return false;
         }
-        try (LogSlice retained =
-                local.view().batchAtOrAfter(nowMs - retentionMs).orElse(null)) {
-            return retained == null || retained.firstBatchOffset() >= offset;
-        }
+        return LogReader.offsetAtOrAfter(local.view(), nowMs - retentionMs).orElse(offset) >= offset;
     }
 }

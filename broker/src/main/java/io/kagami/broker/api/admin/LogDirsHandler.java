@@ -85,7 +85,7 @@ public final class LogDirsHandler implements Handler {
             Map<String, DescribeLogDirsTopic> topics = new TreeMap<>();
             for (PartitionLog log : placed.get(each.path())) {
                 if (log.readable() && wanted.test(log.name())) {
-                    add(topics, log.name()).setPartitionSize(log.view().sizeInBytes());
+                    add(topics, log.name()).setPartitionSize(log.view().localSizeInBytes());
                 }
             }
             for (LogMoves.Growing copy : growing) {

@@ -10,6 +10,7 @@ import io.kagami.log.AbortedTxn;
 import io.kagami.log.LogSlice;
 import io.kagami.log.LogView;
 import io.kagami.log.LogView.EpochEnd;
+import io.kagami.log.NotLocalException;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
 import io.kagami.protocol.codec.SliceRecords;
@@ -129,7 +130,7 @@ public final class FetchReader {
         }
         try {
             return readLog(wanted, partition, committed, bytesMax, atLeastOne);
-        } catch (StorageFault | StaleViewException e) {
+        } catch (StorageFault | StaleViewException | NotLocalException e) {
             logFailure(partition, wanted.offset(), e);
             return failed(wanted, partition, Errors.KAFKA_STORAGE_ERROR);
         }

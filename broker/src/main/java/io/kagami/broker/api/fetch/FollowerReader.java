@@ -13,6 +13,7 @@ import io.kagami.broker.replication.ReplicationThrottle;
 import io.kagami.log.LogSlice;
 import io.kagami.log.LogView;
 import io.kagami.log.LogView.EpochEnd;
+import io.kagami.log.NotLocalException;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
 import io.kagami.protocol.codec.SliceRecords;
@@ -74,7 +75,7 @@ final class FollowerReader {
         }
         try {
             return readLog(wanted, replica, view, arrived, bytesMax, atLeastOne);
-        } catch (StorageFault | StaleViewException e) {
+        } catch (StorageFault | StaleViewException | NotLocalException e) {
             FetchReader.logFailure(replica, wanted.offset(), e);
             return FetchReader.failed(wanted, replica, Errors.KAFKA_STORAGE_ERROR);
         } catch (IllegalArgumentException segmentRemoved) {

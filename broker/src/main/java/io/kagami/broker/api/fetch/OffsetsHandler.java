@@ -7,6 +7,7 @@ import io.kagami.broker.partition.Partitions;
 import io.kagami.log.LogView;
 import io.kagami.log.LogView.EpochEnd;
 import io.kagami.log.LogView.TimestampOffset;
+import io.kagami.log.NotLocalException;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
 import io.kagami.protocol.Request;
@@ -119,7 +120,7 @@ public final class OffsetsHandler {
         try {
             ListOffsetsPartitionResponse answer = lookUp(found.get(), wanted, committed);
             return version < EPOCH_FROM ? answer.setLeaderEpoch(UNKNOWN) : answer;
-        } catch (StorageFault | StaleViewException | IOException e) {
+        } catch (StorageFault | StaleViewException | NotLocalException | IOException e) {
             LOG.warn("looking up time {} in {} failed: {}", wanted.timestamp(), found.get(), e.getMessage(), e);
             return offsetError(wanted, Errors.KAFKA_STORAGE_ERROR);
         } catch (MalformedRecords e) {

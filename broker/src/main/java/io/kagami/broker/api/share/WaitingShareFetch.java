@@ -6,6 +6,7 @@ import io.kagami.broker.core.share.Acquisition;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.share.ShareLeader;
 import io.kagami.broker.share.ShareReader;
+import io.kagami.log.NotLocalException;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
 import io.kagami.protocol.codec.SliceRecords;
@@ -190,7 +191,7 @@ final class WaitingShareFetch {
             if (!found.containsKey(key)) {
                 step.run();
             }
-        } catch (IOException | StorageFault | StaleViewException | MalformedRecords e) {
+        } catch (IOException | StorageFault | StaleViewException | NotLocalException | MalformedRecords e) {
             reader.logFailure(e);
             found.put(
                     key,

@@ -3,10 +3,10 @@ package io.kagami.broker.mirror.ports;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.replication.Watermarks;
-import io.kagami.broker.mirror.shard.LogBytes;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.log.LogReader;
 import io.kagami.log.LogView;
 import io.kagami.log.LogView.EpochEnd;
 import io.kagami.log.SalvageFile;
@@ -163,7 +163,7 @@ public final class LocalBroker implements LocalPartitions {
     private static Optional<ByteBuffer> lastBatch(LogView view, long below) {
         long end = view.endIfTruncated(below);
         try {
-            return end <= view.startOffset() ? Optional.empty() : Optional.ofNullable(LogBytes.read(view, end - 1, 1));
+            return end <= view.startOffset() ? Optional.empty() : LogReader.batchAt(view, end - 1);
         } catch (IOException e) {
             throw new StorageFault("cannot read the local batch below offset " + below + ": " + e.getMessage(), e);
         }
@@ -292,11 +292,12 @@ public final class LocalBroker implements LocalPartitions {
 
     private static Optional<Times> times(LogView view, long from) {
         try {
-            ByteBuffer first = LogBytes.read(view, Math.max(from, view.startOffset()), 1);
-            ByteBuffer last = first == null ? null : LogBytes.read(view, view.endOffset() - 1, 1);
-            return last == null
+            Optional<ByteBuffer> first = LogReader.batchAt(view, Math.max(from, view.startOffset()));
+            return first.isEmpty()
                     ? Optional.empty()
-                    : Optional.of(new Times(BatchHeader.maxTimestamp(first, 0), BatchHeader.maxTimestamp(last, 0)));
+                    : LogReader.batchAt(view, view.endOffset() - 1)
+                            .map(last -> new Times(
+                                    BatchHeader.maxTimestamp(first.get(), 0), BatchHeader.maxTimestamp(last, 0)));
         } catch (IOException e) {
             throw new StorageFault("cannot read the timestamps of the local records: " + e.getMessage(), e);
         }

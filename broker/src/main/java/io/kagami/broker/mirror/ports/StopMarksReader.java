@@ -1,7 +1,8 @@
 package io.kagami.broker.mirror.ports;
 
-import io.kagami.broker.mirror.shard.LogBytes;
 import io.kagami.log.AbortedTxn;
+import io.kagami.log.LogReader;
+import io.kagami.log.LogReader.Check;
 import io.kagami.log.LogView;
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.BatchHeader;
@@ -44,8 +45,9 @@ final class StopMarksReader {
         if (end <= view.startOffset() || end > view.endOffset()) {
             return -1;
         }
-        ByteBuffer last = LogBytes.read(view, end - 1, 1);
-        return last == null ? -1 : BatchHeader.maxTimestamp(last, 0);
+        return LogReader.batchAt(view, end - 1)
+                .map(last -> BatchHeader.maxTimestamp(last, 0))
+                .orElse(-1L);
     }
 
     private void walk(long from) throws IOException {
@@ -55,18 +57,14 @@ final class StopMarksReader {
         for (AbortedTxn each : view.abortedIn(from, from + 1)) {
             firstOffsets.putIfAbsent(each.producerId(), each.firstOffset());
         }
-        for (long at = from; at < view.endOffset(); ) {
-            ByteBuffer batches = LogBytes.read(view, at, READ_BYTES);
-            if (batches == null) {
-                return;
-            }
-            for (int p = 0; p < batches.limit(); p += BatchHeader.sizeInBytes(batches, p)) {
-                if (!mark(batches, p)) {
-                    return;
+        new LogReader(view, Check.COLD, READ_BYTES).scan(from, view.endOffset(), batches -> {
+            for (int at = 0; at < batches.limit(); at += BatchHeader.sizeInBytes(batches, at)) {
+                if (!mark(batches, at)) {
+                    return false;
                 }
-                at = BatchHeader.lastOffset(batches, p) + 1;
             }
-        }
+            return true;
+        });
     }
 
     /** Whether more may follow. */

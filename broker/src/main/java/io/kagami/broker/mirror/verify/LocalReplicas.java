@@ -6,8 +6,11 @@ import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.partition.Replica;
 import io.kagami.log.AbortedTxn;
-import io.kagami.log.LogSlice;
+import io.kagami.log.LogReader;
+import io.kagami.log.LogReader.Check;
+import io.kagami.log.LogReader.Chunk;
 import io.kagami.log.LogView;
+import io.kagami.log.NotLocalException;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
 import io.kagami.mirror.Texts;
@@ -17,11 +20,9 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
-import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -104,7 +105,7 @@ final class LocalReplicas implements ReplicaLogs {
         List<AbortedTxn> aborted;
         try {
             aborted = view.abortedIn(Math.max(range.from(), view.startOffset()), range.to(), ABORTED_MAX + 1);
-        } catch (StorageFault | StaleViewException e) {
+        } catch (StorageFault | StaleViewException | NotLocalException e) {
             throw unavailable(Texts.reason(e));
         }
         return aborted.size() <= ABORTED_MAX
@@ -130,16 +131,15 @@ final class LocalReplicas implements ReplicaLogs {
     /**
      * Blocks while the disk reads.
      *
-     * @throws Refused if the replica is absent, offline or being truncated
+     * @throws Refused if the replica is absent, offline or being truncated, or has evicted the records
      */
     Lease lease(Range range) {
         LogView view = view(range);
         long from = Math.max(range.from(), view.startOffset());
         try {
-            Optional<LogSlice> found = from < Math.min(range.to(), view.endOffset())
-                    ? view.read(from, range.to(), range.bytes(), true)
-                    : Optional.empty();
-            ByteBuf buffer = found.isPresent() ? copy(found.get()) : Unpooled.EMPTY_BUFFER;
+            ByteBuf buffer = from < Math.min(range.to(), view.endOffset())
+                    ? copy(new LogReader(view, Check.COLD, range.bytes()).read(from, range.to()))
+                    : Unpooled.EMPTY_BUFFER;
             return new Lease(new Batches(from, view.endOffset(), buffer.nioBuffer(), null), buffer);
         } catch (StorageFault | IOException e) {
             return new Lease(
@@ -150,19 +150,16 @@ final class LocalReplicas implements ReplicaLogs {
         }
     }
 
-    private static ByteBuf copy(LogSlice slice) throws IOException {
-        try (slice) {
-            ByteBuf buffer = ByteBufAllocator.DEFAULT.directBuffer(slice.sizeInBytes(), slice.sizeInBytes());
+    private static ByteBuf copy(LogReader.Result result) throws IOException {
+        if (result instanceof LogReader.Unavailable evicted) {
+            throw unavailable(evicted.cause().getMessage());
+        }
+        try (Chunk chunk = result.orThrow()) {
+            int size = chunk.sizeInBytes();
+            ByteBuf buffer = ByteBufAllocator.DEFAULT.directBuffer(size, size);
             try {
-                while (buffer.isWritable()) {
-                    if (buffer.writeBytes(
-                                    slice.channel(), slice.position() + buffer.writerIndex(), buffer.writableBytes())
-                            < 0) {
-                        throw new EOFException(
-                                "the segment ends " + buffer.writableBytes() + " bytes before its batches do");
-                    }
-                }
-                return buffer.retain();
+                chunk.readInto(buffer.nioBuffer(0, size), 0);
+                return buffer.writerIndex(size).retain();
             } finally {
                 buffer.release();
             }
