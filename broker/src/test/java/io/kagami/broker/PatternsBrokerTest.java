@@ -6,7 +6,7 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
-import io.kagami.protocol.PrivateMessages;
+import io.kagami.protocol.codec.PrivateMessages;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;

@@ -1,7 +1,7 @@
 package io.kagami.broker;
 
-import io.kagami.protocol.Messages;
 import io.kagami.protocol.codec.ByteBufReadable;
+import io.kagami.protocol.codec.Messages;
 import io.kagami.protocol.codec.PartWritable;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;

@@ -13,6 +13,8 @@ import io.kagami.cli.salvage.SalvageProduceCommand;
 import io.kagami.cli.storage.StorageCommand;
 import io.kagami.cli.storage.StorageExportCommand;
 import io.kagami.cli.storage.StorageScrubCommand;
+import io.kagami.cli.view.ExitCode;
+import io.kagami.cli.view.ExitHint;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.Causes;
@@ -41,17 +43,13 @@ import picocli.CommandLine.Spec;
             "Exit codes: 0 success, 1 failure (details on stderr), 2 usage error."
         })
 public final class Shell implements Callable<Integer> {
-    public static final int DONE = 0;
-    public static final int FAILED = 1;
-    public static final int WRONG_USAGE = 2;
-
     @Spec
     private CommandSpec spec;
 
     @Override
     public Integer call() {
         spec.commandLine().usage(spec.commandLine().getErr());
-        return WRONG_USAGE;
+        return ExitCode.WRONG_USAGE;
     }
 
     /** Entry of bin/kagami for everything but the server itself. */
@@ -79,7 +77,7 @@ public final class Shell implements Callable<Integer> {
                 .addSubcommand(new CommandLine(new SalvageCommand(screen))
                         .addSubcommand(new SalvageProduceCommand(screen, clusters)))
                 .addSubcommand(new DemoCommand(screen))
-                .addSubcommand(new ShellCommand(screen, clusters))
+                .addSubcommand(new ShellCommand(screen, clusters, Shell::commandLine))
                 .addSubcommand(new CompletionCommand())
                 .addSubcommand(new HelpCommand(screen))
                 .addSubcommand(new VersionCommand(screen, clusters));
@@ -93,7 +91,7 @@ public final class Shell implements Callable<Integer> {
         line.setExecutionExceptionHandler((failure, command, parsed) -> {
             screen.out().flush();
             screen.printError("kagami: " + reason(Causes.of(failure)));
-            return FAILED;
+            return ExitCode.FAILED;
         });
         line.setParameterExceptionHandler((wrong, args) -> {
             CommandLine command = wrong.getCommandLine();
@@ -111,7 +109,7 @@ public final class Shell implements Callable<Integer> {
                             screen.err()::println,
                             () -> CommandLine.UnmatchedArgumentException.printSuggestions(wrong, screen.err()));
             screen.err().println("Try '" + name + " --help'.");
-            return WRONG_USAGE;
+            return ExitCode.WRONG_USAGE;
         });
         return line;
     }

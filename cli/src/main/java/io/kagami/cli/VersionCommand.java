@@ -2,6 +2,7 @@ package io.kagami.cli;
 
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.connection.ConnectionOptions;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
@@ -13,7 +14,7 @@ import io.kagami.protocol.MirrorMessages.NodeVersionsRequest;
 import io.kagami.protocol.MirrorMessages.NodeVersionsResponse;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
-import io.kagami.protocol.PrivateMessages;
+import io.kagami.protocol.codec.PrivateMessages;
 import io.kagami.protocol.status.NodeVersion;
 import io.kagami.protocol.status.NodeVersion.State;
 import java.util.LinkedHashMap;
@@ -67,7 +68,7 @@ final class VersionCommand implements Callable<Integer> {
     public Integer call() {
         if (!cluster) {
             printOwn();
-            return Shell.DONE;
+            return ExitCode.DONE;
         }
         List<NodeVersion> nodes;
         try (Wire wire = connection.connect(clusters)) {
@@ -82,7 +83,7 @@ final class VersionCommand implements Callable<Integer> {
         } else {
             print(nodes);
         }
-        return nodes.stream().anyMatch(node -> node.state() == State.UNREACHABLE) ? Shell.FAILED : Shell.DONE;
+        return nodes.stream().anyMatch(node -> node.state() == State.UNREACHABLE) ? ExitCode.FAILED : ExitCode.DONE;
     }
 
     private void printOwn() {

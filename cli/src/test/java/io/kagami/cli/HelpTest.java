@@ -3,6 +3,7 @@ package io.kagami.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.shell.Completions;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Screen;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.StatusHelp;
@@ -59,7 +60,7 @@ class HelpTest {
         if (List.of("mirrors", "configs").contains(arguments[0])) {
             ShellRun shell = new ShellRun();
             shell.cluster.dies = true;
-            assertThat(shell.run(arguments)).as(example).isEqualTo(Shell.FAILED);
+            assertThat(shell.run(arguments)).as(example).isEqualTo(ExitCode.FAILED);
         }
     }
 
@@ -174,7 +175,7 @@ class HelpTest {
     })
     void anUnknownSubjectGetsNearNames(String typed, String meant) {
         ShellRun shell = new ShellRun();
-        assertThat(shell.run(arguments("kagami help " + typed))).isEqualTo(Shell.WRONG_USAGE);
+        assertThat(shell.run(arguments("kagami help " + typed))).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(shell.err()).contains(meant);
     }
 
@@ -190,7 +191,7 @@ class HelpTest {
     @Test
     void withoutArgumentsTheHelpIsAUsageError() {
         ShellRun shell = new ShellRun();
-        assertThat(shell.run()).isEqualTo(Shell.WRONG_USAGE);
+        assertThat(shell.run()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(shell.err()).contains("Commands:", "mirrors", "users");
     }
 

@@ -3,6 +3,7 @@ package io.kagami.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.mirrors.MirrorsCommand;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Screen;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsResponse;
@@ -185,7 +186,7 @@ class MirrorSubcommandsTest {
             prompts.append(prompt);
             return "n";
         };
-        assertThat(run("delete m --bootstrap-server dr:9093")).isEqualTo(Shell.FAILED);
+        assertThat(run("delete m --bootstrap-server dr:9093")).isEqualTo(ExitCode.FAILED);
         assertThat(prompts).contains("Delete mirror m on dr:9093?");
     }
 

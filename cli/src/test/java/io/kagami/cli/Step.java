@@ -1,6 +1,7 @@
 package io.kagami.cli;
 
 import io.kagami.cli.Scenario.Kind;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsResponse;
@@ -10,8 +11,8 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
-import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
@@ -113,17 +114,17 @@ record Step(
 
     private static Step result(
             String name, String command, List<String> topics, BiConsumer<FakeCluster, List<String>> responses) {
-        return new Step(name, command, topics, true, Shell.DONE, responses);
+        return new Step(name, command, topics, true, ExitCode.DONE, responses);
     }
 
     private static Step failure(
             String name, String command, List<String> topics, BiConsumer<FakeCluster, List<String>> responses) {
-        return new Step(name, command, topics, true, Shell.FAILED, responses);
+        return new Step(name, command, topics, true, ExitCode.FAILED, responses);
     }
 
     private static Step preview(
             String name, String command, List<String> topics, BiConsumer<FakeCluster, List<String>> responses) {
-        return new Step(name, command, topics, false, Shell.FAILED, responses);
+        return new Step(name, command, topics, false, ExitCode.FAILED, responses);
     }
 
     private static BiConsumer<FakeCluster, List<String>> scenario(Kind kind, boolean stopped) {

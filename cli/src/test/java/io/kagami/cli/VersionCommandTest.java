@@ -2,6 +2,7 @@ package io.kagami.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.cli.view.ExitCode;
 import io.kagami.protocol.BuildInfo;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.MirrorMessages.NodeVersionsResponse;
@@ -41,7 +42,7 @@ class VersionCommandTest {
 
     @Test
     void aServerWithoutClusterIsAUsageError() {
-        assertThat(shell.run("version", "--bootstrap-server", "127.0.0.1:1")).isEqualTo(Shell.WRONG_USAGE);
+        assertThat(shell.run("version", "--bootstrap-server", "127.0.0.1:1")).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(shell.out()).isEmpty();
     }
 
@@ -53,7 +54,7 @@ class VersionCommandTest {
                 new NodeVersion(2, State.EARLIER_RELEASE, null, null, 7, null),
                 new NodeVersion(3, State.UNREACHABLE, null, null, -1, "it is fenced"));
 
-        assertThat(shell.run("version", "--cluster")).isEqualTo(Shell.FAILED);
+        assertThat(shell.run("version", "--cluster")).isEqualTo(ExitCode.FAILED);
         assertThat(shell.out())
                 .isEqualTo(
                         """
@@ -69,7 +70,7 @@ class VersionCommandTest {
     void aDeniedRequestPrintsNoTable() {
         respond(Errors.CLUSTER_AUTHORIZATION_FAILED);
 
-        assertThat(shell.run("version", "--cluster")).isEqualTo(Shell.FAILED);
+        assertThat(shell.run("version", "--cluster")).isEqualTo(ExitCode.FAILED);
         assertThat(shell.out()).isEmpty();
     }
 }

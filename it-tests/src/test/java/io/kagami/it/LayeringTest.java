@@ -102,6 +102,13 @@ class LayeringTest {
             .map(ENGINE::concat)
             .toList();
 
+    /** Released signatures name these classes, so they cannot move to the package that would end their cycle. */
+    private static final Set<String> PINNED_BY_RELEASE = Set.of(
+            "io.kagami.log.DamagedRange",
+            "io.kagami.log.Removals",
+            "io.kagami.protocol.ForwardedTopic",
+            "io.kagami.protocol.MirrorMessages");
+
     private static final String RECORDS = "org.apache.kafka.common.record.internal..";
 
     /** Implements a port to the machine, or belongs to a part that the simulation does not run. */
@@ -109,7 +116,7 @@ class LayeringTest {
             "|",
             "io.kagami.protocol.platform.SystemPlatform",
             "io.kagami.log.disk.DiskThreads",
-            "io.kagami.raft.RaftLoop",
+            "io.kagami.raft.runtime.RaftLoop",
             "io.kagami.cli..*",
             "io.kagami.protocol.security..*",
             "io.kagami.mirror.credentials..*",
@@ -379,20 +386,22 @@ class LayeringTest {
                 .check(MAIN);
     }
 
-    /** The root package of a module holds its seams, which every package of it may use; so cycles are sought below it. */
+    /** The broker's root package holds its seams, which every package of the broker may use. */
     @Test
-    void packagesBelowAModulesRootHaveNoCycles() {
+    void packagesHaveNoCycles() {
         slices().assignedFrom(new SliceAssignment() {
                     @Override
                     public SliceIdentifier getIdentifierOf(JavaClass c) {
-                        return EDGES.containsKey(c.getPackageName())
+                        return c.getPackageName().equals("io.kagami.broker")
+                                        || PINNED_BY_RELEASE.contains(
+                                                outermost(c).getName())
                                 ? SliceIdentifier.ignore()
                                 : SliceIdentifier.of(c.getPackageName());
                     }
 
                     @Override
                     public String getDescription() {
-                        return "packages below a module's root";
+                        return "packages";
                     }
                 })
                 .should()

@@ -13,8 +13,6 @@ import io.kagami.log.repair.IntactBatches;
 import io.kagami.log.repair.LostOutcomes;
 import io.kagami.log.repair.Patch;
 import io.kagami.log.repair.Refill;
-import io.kagami.log.repair.ReplacementProof;
-import io.kagami.log.repair.SegmentCopy;
 import io.kagami.log.repair.SegmentReader;
 import io.kagami.log.repair.Staging;
 import io.kagami.log.repair.Survey;

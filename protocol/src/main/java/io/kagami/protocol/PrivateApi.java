@@ -133,7 +133,7 @@ public enum PrivateApi {
         return at >= 0 && at < VALUES.length ? VALUES[at] : null;
     }
 
-    /** Whether the response waits for a {@link MirrorOperation}. */
+    /** Whether the response waits for a {@code MirrorOperation}. */
     public static boolean isOperation(short key) {
         return key == START_MIRROR_TOPICS.key
                 || key == STOP_MIRROR_TOPICS.key

@@ -1,2 +1,2 @@
-/** Speak Kafka, as server and as client: the API table, requests and responses, the private mirror messages. */
+/** Speak Kafka, as server and as client: the API table, requests, the private mirror messages. */
 package io.kagami.protocol;

@@ -3,6 +3,7 @@ package io.kagami.protocol;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.protocol.codec.FrameDecoder;
+import io.kagami.protocol.codec.Response;
 import io.kagami.protocol.codec.ServerCodec;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;

@@ -15,9 +15,9 @@ import java.util.Random;
  * A disk in memory that can lose power at any operation. What was forced survives; what was not may survive wholly, partly (cut at any
  * byte, sectors missing) or not at all; creations, renames and deletions that were not forced may each be lost.
  */
-final class CrashDisk implements Disk {
+public final class CrashDisk implements Disk {
     /** The power goes: nothing after this happens. An Error, so that nobody takes it for a failed write. */
-    static final class PowerLoss extends Error {
+    public static final class PowerLoss extends Error {
         private static final long serialVersionUID = 1L;
 
         PowerLoss() {
@@ -46,26 +46,26 @@ final class CrashDisk implements Disk {
     private int powerLossAt = Integer.MAX_VALUE;
     private boolean dead;
 
-    CrashDisk(Random random, boolean forceLies) {
+    public CrashDisk(Random random, boolean forceLies) {
         this.random = random;
         this.forceLies = forceLies;
     }
 
-    int operations() {
+    public int operations() {
         return operations;
     }
 
-    int forces() {
+    public int forces() {
         return forces;
     }
 
     /** The power goes during the operation of that number, counted from now. */
-    void losePowerAt(int operation) {
+    public void losePowerAt(int operation) {
         powerLossAt = operations + operation;
     }
 
     /** What is found when the power is back. */
-    void restart() {
+    public void restart() {
         Map<String, Inode> found = new HashMap<>(durableDirectory);
         for (DirectoryChange change : unforced) {
             if (random.nextBoolean()) {
@@ -87,14 +87,14 @@ final class CrashDisk implements Disk {
     }
 
     /** A snapshot of the volume, as its files are now. */
-    CrashDisk copy() {
+    public CrashDisk copy() {
         CrashDisk copy = new CrashDisk(new Random(random.nextLong()), forceLies);
         directory.keySet().forEach(name -> copy.copyFile(this, name));
         return copy;
     }
 
     /** A copy of one file as it is certain to survive a power loss; empty if there is no such file. */
-    CrashDisk durableCopy(String name) {
+    public CrashDisk durableCopy(String name) {
         CrashDisk copy = new CrashDisk(new Random(0), forceLies);
         if (durableDirectory.containsKey(name)) {
             copy.put(name, durableDirectory.get(name).durable);
@@ -102,7 +102,7 @@ final class CrashDisk implements Disk {
         return copy;
     }
 
-    void copyFile(CrashDisk source, String name) {
+    public void copyFile(CrashDisk source, String name) {
         put(name, source.directory.get(name).current);
     }
 
@@ -133,11 +133,11 @@ final class CrashDisk implements Disk {
     }
 
     /** Flips one bit of what is on the disk. */
-    void flip(String name, int position) {
+    public void flip(String name, int position) {
         directory.get(name).current[position] ^= 1;
     }
 
-    int size(String name) {
+    public int size(String name) {
         return directory.get(name).current.length;
     }
 

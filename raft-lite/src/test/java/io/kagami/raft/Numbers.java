@@ -5,13 +5,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A machine that remembers every number it was given, in order. An entry is a number and padding. */
-final class Numbers implements ReplicatedMachine {
-    final List<Long> seen = new ArrayList<>();
-    Runnable onApply = () -> {};
-    Runnable onSnapshot = () -> {};
-    long lastIndex;
+public final class Numbers implements ReplicatedMachine {
+    public final List<Long> seen = new ArrayList<>();
+    public Runnable onApply = () -> {};
+    public Runnable onSnapshot = () -> {};
+    public long lastIndex;
 
-    static byte[] entry(long number, int padding) {
+    public static byte[] entry(long number, int padding) {
         ByteBuffer bytes = ByteBuffer.allocate(8 + padding);
         bytes.putLong(number);
         for (int i = 0; i < padding; i++) {

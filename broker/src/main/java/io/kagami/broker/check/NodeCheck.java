@@ -16,7 +16,7 @@ import io.kagami.protocol.MirrorMessages.NodeVersionsResponse;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
-import io.kagami.protocol.PrivateMessages;
+import io.kagami.protocol.codec.PrivateMessages;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;

@@ -1,8 +1,8 @@
 package io.kagami.broker.cluster;
 
 import io.kagami.broker.core.cluster.ClusterState;
-import io.kagami.raft.FileRaftStore;
 import io.kagami.raft.StoreFault;
+import io.kagami.raft.store.FileRaftStore;
 import java.nio.file.Path;
 
 /** Reads the metadata of a broker that does not run, without changing anything in its directory. */

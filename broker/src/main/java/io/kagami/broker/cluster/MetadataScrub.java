@@ -2,8 +2,8 @@ package io.kagami.broker.cluster;
 
 import io.kagami.log.clean.Pace;
 import io.kagami.log.disk.FileCheck;
-import io.kagami.raft.RaftLoop;
-import io.kagami.raft.StoredFile;
+import io.kagami.raft.runtime.RaftLoop;
+import io.kagami.raft.store.StoredFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

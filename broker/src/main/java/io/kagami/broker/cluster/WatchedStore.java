@@ -1,7 +1,7 @@
 package io.kagami.broker.cluster;
 
 import io.kagami.log.disk.DiskWatch;
-import io.kagami.raft.RaftStore;
+import io.kagami.raft.store.RaftStore;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;

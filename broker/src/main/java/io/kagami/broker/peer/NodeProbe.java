@@ -7,7 +7,7 @@ import io.kagami.protocol.MirrorMessages.NodeMessagesResponse;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
-import io.kagami.protocol.PrivateMessages;
+import io.kagami.protocol.codec.PrivateMessages;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.security.SecurityFault;
 import java.util.Collection;

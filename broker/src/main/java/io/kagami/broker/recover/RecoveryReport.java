@@ -6,7 +6,7 @@ import io.kagami.broker.core.cluster.Recovery;
 import io.kagami.broker.core.cluster.Recovery.Copy;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.peer.NodeProbe;
-import io.kagami.raft.QuorumRecovery;
+import io.kagami.raft.store.QuorumRecovery;
 import java.io.PrintStream;
 import java.util.Comparator;
 import java.util.List;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.protocol.ApiTable;
 import io.kagami.protocol.Request;
-import io.kagami.protocol.Response;
+import io.kagami.protocol.codec.Response;
 import io.kagami.protocol.codec.ServerCodec;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;

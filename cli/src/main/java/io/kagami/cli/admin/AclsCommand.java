@@ -1,7 +1,7 @@
 package io.kagami.cli.admin;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
@@ -130,7 +130,7 @@ abstract class AclsCommand extends AdminCommand {
                 print("Removed:", removed);
             }
         }
-        return Shell.DONE;
+        return ExitCode.DONE;
     }
 
     private void print(String heading, List<Acl> acls) {

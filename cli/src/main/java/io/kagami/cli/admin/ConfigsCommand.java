@@ -1,10 +1,10 @@
 package io.kagami.cli.admin;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.file.MirrorFile;
 import io.kagami.cli.file.StoreUpload;
 import io.kagami.cli.mirrors.report.SourceReport;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
@@ -253,7 +253,7 @@ abstract class ConfigsCommand extends AdminCommand {
             shown.forEach(each -> table.row(each.name(), value(each), from(each.source())));
             table.lines().forEach(screen.out()::println);
         }
-        return Shell.DONE;
+        return ExitCode.DONE;
     }
 
     private static Map<String, Object> jsonOf(ConfigEntry config) {
@@ -308,7 +308,7 @@ abstract class ConfigsCommand extends AdminCommand {
         if (json) {
             screen.out().println(Json.write(result));
         }
-        return Shell.DONE;
+        return ExitCode.DONE;
     }
 
     /** For values that Kafka's request cannot carry, such as a large trust store. Returns the broker's note, or null. */

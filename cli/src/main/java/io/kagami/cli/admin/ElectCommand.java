@@ -1,8 +1,8 @@
 package io.kagami.cli.admin;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.Confirmation;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
@@ -94,7 +94,7 @@ final class ElectCommand extends AdminCommand {
             }
             if (dryRun) {
                 printDryRun(candidates);
-                return Shell.DONE;
+                return ExitCode.DONE;
             }
             preview(screen.terminal(), candidates, PREVIEW_ROWS_MAX);
             Confirmation.ask(
@@ -184,7 +184,7 @@ final class ElectCommand extends AdminCommand {
                             "Elected a leader for " + elected + " of " + Numbers.of(results.size(), "partition") + ".");
         }
         Partitions.printErrors(screen, results);
-        return elected == results.size() ? Shell.DONE : Shell.FAILED;
+        return elected == results.size() ? ExitCode.DONE : ExitCode.FAILED;
     }
 
     private static Map<String, Object> jsonOf(TopicPartition partition, boolean elected, String error) {

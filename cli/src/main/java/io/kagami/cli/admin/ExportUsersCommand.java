@@ -4,7 +4,7 @@ import io.kagami.cli.users.InputOptions;
 import io.kagami.cli.users.UsersFile;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
-import io.kagami.protocol.SourceUsers;
+import io.kagami.protocol.security.SourceUsers;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

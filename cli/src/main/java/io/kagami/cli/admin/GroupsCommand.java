@@ -1,7 +1,7 @@
 package io.kagami.cli.admin;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
@@ -132,7 +132,7 @@ abstract class GroupsCommand extends AdminCommand {
             }
             missing.forEach(name ->
                     screen.err().println("kagami: there is no group " + Printable.of(name) + " at " + wire.address()));
-            return missing.isEmpty() ? Shell.DONE : Shell.FAILED;
+            return missing.isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
         }
     }
 

@@ -1,8 +1,8 @@
 package io.kagami.cli.admin;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.users.InputOptions;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.NoticeJson;
 import io.kagami.cli.view.Screen;
@@ -10,12 +10,12 @@ import io.kagami.cli.wire.Unanswered;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.ImportUsersRequest;
 import io.kagami.protocol.MirrorMessages.ImportUsersResponse;
-import io.kagami.protocol.MirrorMessages.ImportedUser;
 import io.kagami.protocol.MirrorMessages.ImportedUser.Outcome;
+import io.kagami.protocol.MirrorMessages.ImportedUser;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.SourceUsers;
-import io.kagami.protocol.SourceUsers.Extent;
+import io.kagami.protocol.security.SourceUsers.Extent;
+import io.kagami.protocol.security.SourceUsers;
 import io.kagami.protocol.status.Notice;
 import java.time.Duration;
 import java.time.Instant;
@@ -93,7 +93,7 @@ final class ImportUsersCommand extends AdminCommand {
             print(input, response.users());
         }
         response.notices().forEach(notice -> screen.printError("Warning: " + Printable.text(notice.text())));
-        return Shell.DONE;
+        return ExitCode.DONE;
     }
 
     private static ImportUsersResponse send(Wire wire, ImportUsersRequest request) {

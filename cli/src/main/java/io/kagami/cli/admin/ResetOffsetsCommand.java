@@ -1,9 +1,9 @@
 package io.kagami.cli.admin;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.admin.ResetTarget.Change;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.Confirmation;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
@@ -95,7 +95,7 @@ final class ResetOffsetsCommand extends AdminCommand {
             warnIfMirrored(wire, metadata, changes);
             if (dryRun) {
                 print(changes, Map.of(), "Dry run. " + effect(changes), true);
-                return Shell.DONE;
+                return ExitCode.DONE;
             }
             boolean asks = !yes && screen.keyboard() != null;
             if (asks) {
@@ -204,7 +204,7 @@ final class ResetOffsetsCommand extends AdminCommand {
                         + Numbers.of(changes.size(), "partition") + ".",
                 withTable);
         Partitions.printErrors(screen, results);
-        return reset == changes.size() ? Shell.DONE : Shell.FAILED;
+        return reset == changes.size() ? ExitCode.DONE : ExitCode.FAILED;
     }
 
     /** @param results empty for a dry run */

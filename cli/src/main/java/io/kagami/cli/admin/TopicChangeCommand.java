@@ -1,7 +1,7 @@
 package io.kagami.cli.admin;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
@@ -93,7 +93,7 @@ abstract class TopicChangeCommand extends AdminCommand {
             result.put("partitions", partitions);
             screen.out().println(json ? Json.write(result) : done);
         }
-        return Shell.DONE;
+        return ExitCode.DONE;
     }
 
     /** A cluster with ZooKeeper does not forward these requests. */

@@ -1,7 +1,7 @@
 package io.kagami.cli.admin;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
@@ -117,7 +117,7 @@ abstract class TopicsCommand extends AdminCommand {
             }
             print(rows(wire, metadata));
         }
-        return Shell.DONE;
+        return ExitCode.DONE;
     }
 
     private List<Row> rows(Wire wire, ClusterMetadata metadata) {

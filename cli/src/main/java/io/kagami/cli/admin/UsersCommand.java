@@ -1,8 +1,8 @@
 package io.kagami.cli.admin;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.Confirmation;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
@@ -86,7 +86,7 @@ final class UsersCommand implements Runnable {
                 users.forEach((user, mechanisms) -> table.row(Printable.shorten(user), String.join(",", mechanisms)));
                 table.lines().forEach(screen.out()::println);
             }
-            return Shell.DONE;
+            return ExitCode.DONE;
         }
     }
 
@@ -136,7 +136,7 @@ final class UsersCommand implements Runnable {
                 }
                 store(wire, existing, password);
             }
-            return Shell.DONE;
+            return ExitCode.DONE;
         }
 
         private void store(Wire wire, List<String> existing, String password) {
@@ -236,7 +236,7 @@ final class UsersCommand implements Runnable {
                     screen.out().println(Json.write(jsonOf(user, mechanisms)));
                 }
             }
-            return Shell.DONE;
+            return ExitCode.DONE;
         }
     }
 }

@@ -1,9 +1,9 @@
 package io.kagami.cli.demo;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.ClientConfig;
 import io.kagami.cli.file.FileReason;
 import io.kagami.cli.file.StoreUpload;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Screen;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -129,11 +129,11 @@ public final class DemoCommand implements Callable<Integer> {
                 stay(demo);
             }
             ending.run(identical);
-            return identical ? Shell.DONE : Shell.FAILED;
+            return identical ? ExitCode.DONE : ExitCode.FAILED;
         } catch (RuntimeException e) {
             if (ending.begun()) {
                 // Ctrl-C took the children away under our hands: no failure of the demo
-                return Shell.FAILED;
+                return ExitCode.FAILED;
             }
             ending.run(false);
             throw e;

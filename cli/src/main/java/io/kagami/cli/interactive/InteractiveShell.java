@@ -1,6 +1,5 @@
 package io.kagami.cli.interactive;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.ShellConnection;
 import io.kagami.cli.file.FileReason;
 import io.kagami.cli.shell.CommandHistory;
@@ -8,6 +7,7 @@ import io.kagami.cli.shell.Completions;
 import io.kagami.cli.shell.NameCache;
 import io.kagami.cli.shell.Prompt;
 import io.kagami.cli.shell.Words;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TerminalText;
@@ -37,8 +37,7 @@ final class InteractiveShell {
         this.interpreter = interpreter;
     }
 
-    int run() {
-        CommandSpec root = Shell.commandLine(screen, connection).getCommandSpec();
+    int run(CommandSpec root) {
         Set<String> commands = ShellInterpreter.commands(root);
         NameCache names = new NameCache(this::names, COMPLETION_WAIT);
         Completions completions = new Completions(root, commands, names::get, System.getenv("HOME"));
@@ -51,7 +50,7 @@ final class InteractiveShell {
                 names.clear();
                 execute(lines);
             }
-            return Shell.DONE;
+            return ExitCode.DONE;
         } catch (IOException e) {
             throw new Refused(
                     "Cannot use the terminal: " + FileReason.of(e) + ". Pipe the commands into 'kagami shell' instead.",
@@ -62,7 +61,7 @@ final class InteractiveShell {
     /** Like a script, pasted lines stop at the first failure. */
     private void execute(List<Words> lines) {
         for (int i = 0; i < lines.size() && !interpreter.exited(); i++) {
-            if (interpreter.execute(lines.get(i)) != Shell.DONE) {
+            if (interpreter.execute(lines.get(i)) != ExitCode.DONE) {
                 long skipped = lines.stream()
                         .skip(i + 1L)
                         .filter(line -> !line.command().isEmpty())
@@ -95,11 +94,11 @@ final class InteractiveShell {
             own.err()
                     .println("Connected to " + wire.address() + " (" + Numbers.of(brokers, "broker")
                             + "). Type help, or exit.");
-            return Shell.DONE;
+            return ExitCode.DONE;
         } catch (Refused e) {
             own.err().println("Warning: " + TerminalText.escape(e.getMessage()));
             own.err().println("Every command tries to connect again. Type help, or exit.");
-            return Shell.FAILED;
+            return ExitCode.FAILED;
         }
     }
 

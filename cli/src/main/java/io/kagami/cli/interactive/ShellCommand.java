@@ -26,18 +26,21 @@ public final class ShellCommand implements Callable<Integer> {
 
     private final Screen screen;
     private final Clusters clusters;
+    private final CommandLineFactory commandLines;
 
-    public ShellCommand(Screen screen, Clusters clusters) {
+    public ShellCommand(Screen screen, Clusters clusters, CommandLineFactory commandLines) {
         this.screen = screen;
         this.clusters = clusters;
+        this.commandLines = commandLines;
     }
 
     @Override
     public Integer call() {
         try (ShellConnection shared = connection.share(clusters)) {
-            ShellInterpreter interpreter = new ShellInterpreter(screen, shared);
+            ShellInterpreter interpreter = new ShellInterpreter(screen, shared, commandLines);
             return Boolean.getBoolean("kagami.interactive")
-                    ? new InteractiveShell(screen, shared, interpreter).run()
+                    ? new InteractiveShell(screen, shared, interpreter)
+                            .run(commandLines.create(screen, shared).getCommandSpec())
                     : interpreter.runScript(
                             new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)));
         }

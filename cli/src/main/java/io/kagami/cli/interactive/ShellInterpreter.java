@@ -1,11 +1,11 @@
 package io.kagami.cli.interactive;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.ShellConnection;
 import io.kagami.cli.file.FileReason;
 import io.kagami.cli.shell.Foreground;
 import io.kagami.cli.shell.Script;
 import io.kagami.cli.shell.Words;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Keyboard;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Refused;
@@ -67,13 +67,15 @@ public final class ShellInterpreter {
 
     private final Screen screen;
     private final ShellConnection connection;
+    private final CommandLineFactory commandLines;
     private final Foreground foreground;
     private Keyboard keyboard;
     private boolean exited;
 
-    ShellInterpreter(Screen screen, ShellConnection connection) {
+    ShellInterpreter(Screen screen, ShellConnection connection, CommandLineFactory commandLines) {
         this.screen = screen;
         this.connection = connection;
+        this.commandLines = commandLines;
         this.foreground = new Foreground(screen, CANCEL_GRACE);
     }
 
@@ -91,14 +93,14 @@ public final class ShellInterpreter {
         try {
             for (Words line = script.next(); line != null; line = exited ? null : script.next()) {
                 int code = execute(line);
-                if (code != Shell.DONE) {
+                if (code != ExitCode.DONE) {
                     screen.err()
                             .println("kagami shell: stopped at line " + script.lineNumber()
                                     + ", which failed with exit code " + code + ".");
                     return code;
                 }
             }
-            return Shell.DONE;
+            return ExitCode.DONE;
         } catch (UncheckedIOException e) {
             throw new Refused("Cannot read commands from standard input: " + FileReason.of(e.getCause()), e);
         }
@@ -108,20 +110,21 @@ public final class ShellInterpreter {
     int execute(Words line) {
         List<String> arguments = line.arguments(System.getenv("HOME"));
         if (arguments.isEmpty()) {
-            return Shell.DONE;
+            return ExitCode.DONE;
         }
         String error = usageError(line, arguments);
         if (error != null) {
             screen.printError("kagami shell: " + error);
-            return Shell.WRONG_USAGE;
+            return ExitCode.WRONG_USAGE;
         }
         if (EXIT.contains(arguments.get(0))) {
             exited = true;
-            return Shell.DONE;
+            return ExitCode.DONE;
         }
         // Commands keep their options and results in fields, so every line gets new ones.
         String[] words = arguments.toArray(String[]::new);
-        Foreground.Result result = run(own -> Shell.commandLine(own.with(keyboard), connection, words)
+        Foreground.Result result = run(own -> commandLines
+                .create(own.with(keyboard), connection, words)
                 .setExpandAtFiles(false)
                 .execute(words));
         if (arguments.equals(List.of("help"))) {
@@ -129,10 +132,10 @@ public final class ShellInterpreter {
                     .println(
                             "Leave out 'kagami' here. Tab completes, Ctrl-C cancels, and exit or Ctrl-D ends the shell.");
         }
-        if (result.cancelled() && result.exitCode() != Shell.DONE) {
+        if (result.cancelled() && result.exitCode() != ExitCode.DONE) {
             screen.err().println(cancellation(arguments, result.abandoned()));
         }
-        return result.cancelled() ? Shell.FAILED : result.exitCode();
+        return result.cancelled() ? ExitCode.FAILED : result.exitCode();
     }
 
     /** Runs a task that {@link #cancel} can interrupt. */

@@ -1,10 +1,10 @@
 package io.kagami.cli.ledger;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.connection.ConnectionOptions;
 import io.kagami.cli.option.TopicFilter;
 import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Ledger;
@@ -91,7 +91,7 @@ public final class LedgerCommand implements Callable<Integer> {
                 print(entries);
             }
         }
-        return Shell.DONE;
+        return ExitCode.DONE;
     }
 
     private Answer listing(List<Map<String, Object>> entries) {

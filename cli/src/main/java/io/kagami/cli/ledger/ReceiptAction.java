@@ -1,10 +1,10 @@
 package io.kagami.cli.ledger;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.MirrorAction;
 import io.kagami.cli.option.TopicOptions;
 import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Ledger;
@@ -82,7 +82,7 @@ public final class ReceiptAction extends MirrorAction {
                 printHandovers(handovers);
             }
         }
-        return Shell.DONE;
+        return ExitCode.DONE;
     }
 
     private void printHandovers(List<Map<String, Object>> receipts) {

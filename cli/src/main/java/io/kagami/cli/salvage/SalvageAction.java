@@ -1,10 +1,10 @@
 package io.kagami.cli.salvage;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.MirrorAction;
 import io.kagami.cli.mirrors.action.MirrorResult;
 import io.kagami.cli.option.TopicOptions;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.LivePanel;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
@@ -95,7 +95,7 @@ public final class SalvageAction extends MirrorAction {
                                 .map(cause -> cause.text(context)),
                 context());
         notes.lines("kagami: topic ").forEach(screen::printError);
-        return ok ? Shell.DONE : Shell.FAILED;
+        return ok ? ExitCode.DONE : ExitCode.FAILED;
     }
 
     private void saveAll(Wire wire) {

@@ -1,7 +1,7 @@
 package io.kagami.cli.salvage;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.file.FileReason;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
@@ -66,7 +66,7 @@ public final class SalvageCommand {
             summaries.forEach(summary -> summary.addTo(table));
             table.lines().forEach(screen.out()::println);
         }
-        return summaries.stream().allMatch(Summary::whole) ? Shell.DONE : Shell.FAILED;
+        return summaries.stream().allMatch(Summary::whole) ? ExitCode.DONE : ExitCode.FAILED;
     }
 
     /** The readable part of one file. An unknown partition or offset is -1. */
@@ -162,7 +162,7 @@ public final class SalvageCommand {
                 }
             }
         });
-        return Shell.DONE;
+        return ExitCode.DONE;
     }
 
     private void print(RecordView each, boolean base64, boolean json) {

@@ -1,10 +1,10 @@
 package io.kagami.cli.salvage;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.connection.ConnectionOptions;
 import io.kagami.cli.file.FileReason;
 import io.kagami.cli.view.Bar;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.LivePanel;
 import io.kagami.cli.view.Numbers;
@@ -136,7 +136,7 @@ public final class SalvageProduceCommand implements Callable<Integer> {
                 }
             }
         }
-        return Shell.DONE;
+        return ExitCode.DONE;
     }
 
     private int partitionOf(Path file) {

@@ -1,7 +1,5 @@
 package io.kagami.cli.storage;
 
-import io.kagami.cli.ExitHint;
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.connection.ConnectionOptions;
 import io.kagami.cli.export.ExportDirectory;
@@ -9,6 +7,8 @@ import io.kagami.cli.export.ExportedTopic;
 import io.kagami.cli.export.PartitionExport;
 import io.kagami.cli.file.FileReason;
 import io.kagami.cli.option.TopicOptions;
+import io.kagami.cli.view.ExitCode;
+import io.kagami.cli.view.ExitHint;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.LivePanel;
 import io.kagami.cli.view.Numbers;
@@ -101,7 +101,7 @@ public final class StorageExportCommand implements Callable<Integer> {
         } finally {
             ExitHint.clear();
         }
-        return Shell.DONE;
+        return ExitCode.DONE;
     }
 
     private List<ClusterMetadata.Topic> select(Wire wire, Predicate<String> wanted) {

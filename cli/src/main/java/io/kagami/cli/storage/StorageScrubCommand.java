@@ -1,9 +1,9 @@
 package io.kagami.cli.storage;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.connection.ConnectionOptions;
 import io.kagami.cli.mirrors.inspect.VerifyAction;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.LivePanel;
 import io.kagami.cli.view.Screen;
@@ -120,7 +120,7 @@ public final class StorageScrubCommand implements Callable<Integer> {
             panel.erase();
         }
         (json ? List.of(Json.write(report.json())) : report.lines(connection.context())).forEach(screen.out()::println);
-        return report.isClean() ? Shell.DONE : Shell.FAILED;
+        return report.isClean() ? ExitCode.DONE : ExitCode.FAILED;
     }
 
     private void follow(Wire wire, ScrubReport report, LivePanel panel) {

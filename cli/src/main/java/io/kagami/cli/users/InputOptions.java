@@ -1,7 +1,7 @@
 package io.kagami.cli.users;
 
 import io.kagami.cli.wire.Refused;
-import io.kagami.protocol.SourceUsers;
+import io.kagami.protocol.security.SourceUsers;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Optional;

@@ -5,9 +5,9 @@ import static io.kagami.cli.users.InputFile.textAt;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kagami.protocol.Printable;
-import io.kagami.protocol.SourceUsers;
-import io.kagami.protocol.SourceUsers.Extent;
 import io.kagami.protocol.security.ScramCredentials;
+import io.kagami.protocol.security.SourceUsers;
+import io.kagami.protocol.security.SourceUsers.Extent;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;

@@ -6,9 +6,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.Printable;
-import io.kagami.protocol.SourceUsers;
-import io.kagami.protocol.SourceUsers.Extent;
 import io.kagami.protocol.security.ScramCredentials;
+import io.kagami.protocol.security.SourceUsers;
+import io.kagami.protocol.security.SourceUsers.Extent;
 import java.net.URLDecoder;
 import java.util.HashMap;
 import java.util.List;

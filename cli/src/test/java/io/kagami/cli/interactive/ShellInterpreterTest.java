@@ -3,6 +3,7 @@ package io.kagami.cli.interactive;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.FakeCluster;
+import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.connection.ConnectionOptions;
 import io.kagami.cli.connection.ShellConnection;
@@ -62,7 +63,7 @@ class ShellInterpreterTest {
             clients.add(options);
             return cluster;
         };
-        CommandLine shell = new CommandLine(new ShellCommand(screen, clusters));
+        CommandLine shell = new CommandLine(new ShellCommand(screen, clusters, Shell::commandLine));
         shell.parseArgs("--bootstrap-server", "dr:9092", "--command-config", config.toString());
         connection = ((ConnectionOptions) shell.getMixins().get("connection")).share(clusters);
         // The shell must not read the file again.
@@ -70,7 +71,8 @@ class ShellInterpreterTest {
     }
 
     private int run(String script) {
-        return new ShellInterpreter(screen, connection).runScript(new BufferedReader(new StringReader(script)));
+        return new ShellInterpreter(screen, connection, Shell::commandLine)
+                .runScript(new BufferedReader(new StringReader(script)));
     }
 
     @Test

@@ -3,8 +3,8 @@ package io.kagami.cli.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.FakeLog;
-import io.kagami.cli.Shell;
 import io.kagami.cli.ShellRun;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.Codec;
@@ -92,7 +92,7 @@ class StorageExportCommandTest {
     }
 
     private void assertFailsWithoutFiles(String topics) {
-        assertThat(export(topics)).isEqualTo(Shell.FAILED);
+        assertThat(export(topics)).isEqualTo(ExitCode.FAILED);
         assertThat(output).isEmptyDirectory();
     }
 
@@ -207,11 +207,11 @@ class StorageExportCommandTest {
     void aRunningExportLooksIncompleteAndASecondOneLeavesItAlone() throws IOException {
         plain(0);
         log.onFetch.add(data -> {
-            assertThat(export("t")).isEqualTo(Shell.FAILED);
+            assertThat(export("t")).isEqualTo(ExitCode.FAILED);
             assertThat(output.toFile().list()).containsExactly("incomplete");
         });
         assertThat(exportedSegments()).containsExactly("0: 0 1");
-        assertThat(export("t")).isEqualTo(Shell.FAILED);
+        assertThat(export("t")).isEqualTo(ExitCode.FAILED);
     }
 
     @Test

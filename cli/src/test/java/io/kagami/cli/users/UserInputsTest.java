@@ -1,19 +1,16 @@
 package io.kagami.cli.users;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
 import io.kagami.cli.ShellRun;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.MirrorMessages.ImportUsersRequest;
 import io.kagami.protocol.MirrorMessages.ImportUsersResponse;
 import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.SourceUsers;
-import io.kagami.protocol.SourceUsers.Extent;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.security.ScramCredentials;
+import io.kagami.protocol.security.SourceUsers.Extent;
+import io.kagami.protocol.security.SourceUsers;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.io.IOException;
@@ -32,6 +29,8 @@ import org.apache.kafka.common.security.scram.internals.ScramCredentialUtils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 class UserInputsTest {
     private static final String SHA_256 = "SCRAM-SHA-256";

@@ -1,8 +1,8 @@
 package io.kagami.it.limits;
 
 import io.kagami.protocol.Api;
-import io.kagami.protocol.Messages;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.codec.Messages;
 import io.kagami.protocol.codec.RecordSchema;
 import java.lang.reflect.ParameterizedType;
 import java.nio.ByteBuffer;

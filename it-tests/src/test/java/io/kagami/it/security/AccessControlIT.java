@@ -36,7 +36,7 @@ import io.kagami.protocol.MirrorMessages.ScrubRequest;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
 import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
 import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.SourceUsers;
+import io.kagami.protocol.security.SourceUsers;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Screen;
 import io.kagami.it.support.EmbeddedBroker;
 import io.kagami.it.support.Eventually;
@@ -251,7 +252,7 @@ class LoginCheckIT {
     private void checkUsers() {
         assertThat(check()).isEqualTo(Map.of("User:app", "LOCKED_OUT", "User:device", "UNPROVEN"));
         assertThat(codes()).containsExactlyInAnyOrder("MISSING_CREDENTIALS", "LOGIN_UNPROVEN", "LOGINS_UNKNOWN");
-        assertThat(mirrors("check")).isEqualTo(Shell.FAILED);
+        assertThat(mirrors("check")).isEqualTo(ExitCode.FAILED);
         TestAcls.create(source.admin, "ALLOW mirror DESCRIBE_CONFIGS CLUSTER kafka-cluster");
         destination.setPassword("app", "outdated");
         assertThat(check()).containsEntry("User:app", "UNPROVEN");
@@ -298,7 +299,7 @@ class LoginCheckIT {
             TestAcls.delete(destination.admin, deny);
         }
         assertThat(mirrors("check", "--as", scramFile("app"), "--listener", "typo"))
-                .isEqualTo(Shell.WRONG_USAGE);
+                .isEqualTo(ExitCode.WRONG_USAGE);
     }
 
     private void turnAclSyncOff() {

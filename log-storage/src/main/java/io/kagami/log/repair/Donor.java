@@ -35,7 +35,7 @@ public interface Donor {
 
         boolean mayReplace(ByteBuffer intact, ByteBuffer other);
 
-        /** Decodes a batch for the {@link ReplacementProof}, which needs codecs that this module lacks. */
+        /** Decodes a batch for the {@code ReplacementProof}, which needs codecs that this module lacks. */
         void readKeys(ByteBuffer batch, BatchRewriter.Sink sink) throws BatchRewriter.Unreadable;
     }
 

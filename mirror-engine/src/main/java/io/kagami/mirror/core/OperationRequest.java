@@ -1,6 +1,6 @@
 package io.kagami.mirror.core;
 
-import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.status.MirrorOperation;
 import java.util.Set;
 
 /**

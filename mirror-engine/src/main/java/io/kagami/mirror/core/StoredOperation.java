@@ -2,7 +2,7 @@ package io.kagami.mirror.core;
 
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
-import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.status.MirrorOperation;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -15,7 +15,7 @@ import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
-import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;
 import java.util.List;
 import java.util.Map;

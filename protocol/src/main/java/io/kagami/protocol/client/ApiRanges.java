@@ -1,7 +1,7 @@
 package io.kagami.protocol.client;
 
-import io.kagami.protocol.Messages;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.codec.Messages;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalInt;

@@ -1,10 +1,10 @@
 package io.kagami.protocol.client;
 
 import io.kagami.protocol.Causes;
-import io.kagami.protocol.Messages;
 import io.kagami.protocol.codec.ByteBufReadable;
 import io.kagami.protocol.codec.FrameCheck;
 import io.kagami.protocol.codec.MalformedFrame;
+import io.kagami.protocol.codec.Messages;
 import io.kagami.protocol.codec.Parts;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.security.ChannelSecurity;

@@ -1,7 +1,7 @@
 package io.kagami.protocol.client;
 
 import io.kagami.protocol.ApiTable;
-import io.kagami.protocol.Messages;
+import io.kagami.protocol.codec.Messages;
 import io.kagami.protocol.codec.PartWritable;
 import io.kagami.protocol.codec.Parts;
 import io.netty.channel.Channel;

@@ -2,9 +2,7 @@ package io.kagami.protocol.codec;
 
 import io.kagami.protocol.Api;
 import io.kagami.protocol.ApiTable;
-import io.kagami.protocol.Messages;
 import io.kagami.protocol.Request;
-import io.kagami.protocol.Response;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.platform.Platform;
 import io.netty.buffer.ByteBuf;

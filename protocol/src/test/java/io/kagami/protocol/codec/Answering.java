@@ -1,7 +1,6 @@
 package io.kagami.protocol.codec;
 
 import io.kagami.protocol.Request;
-import io.kagami.protocol.Response;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.function.Function;

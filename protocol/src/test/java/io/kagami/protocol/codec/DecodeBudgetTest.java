@@ -7,7 +7,6 @@ import com.sun.management.ThreadMXBean;
 import io.kagami.protocol.Api;
 import io.kagami.protocol.ApiTable;
 import io.kagami.protocol.DecodeBudget;
-import io.kagami.protocol.Messages;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.SampleMessages;
 import io.netty.buffer.ByteBuf;

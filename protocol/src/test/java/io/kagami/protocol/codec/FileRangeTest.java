@@ -5,9 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kagami.protocol.ApiTable;
-import io.kagami.protocol.Messages;
 import io.kagami.protocol.Request;
-import io.kagami.protocol.Response;
 import io.kagami.protocol.Transports;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;

@@ -2,9 +2,7 @@ package io.kagami.protocol.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.protocol.Messages;
 import io.kagami.protocol.Request;
-import io.kagami.protocol.Response;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.nio.charset.StandardCharsets;

@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.protocol.Api;
 import io.kagami.protocol.ApiTable;
-import io.kagami.protocol.Messages;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.Request;
-import io.kagami.protocol.Response;
 import io.kagami.protocol.SampleMessages;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;

@@ -1,13 +1,13 @@
 package io.kagami.raft.consensus;
 
 import io.kagami.raft.RaftConfig;
-import io.kagami.raft.RaftStore;
 import io.kagami.raft.core.Entry;
 import io.kagami.raft.core.HardState;
 import io.kagami.raft.core.Member;
 import io.kagami.raft.core.Membership;
 import io.kagami.raft.core.MembershipChange;
 import io.kagami.raft.core.Progress;
+import io.kagami.raft.store.RaftStore;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.RaftNodeStatus;

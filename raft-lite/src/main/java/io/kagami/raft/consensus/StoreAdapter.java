@@ -1,9 +1,9 @@
 package io.kagami.raft.consensus;
 
-import io.kagami.raft.RaftStore;
 import io.kagami.raft.core.Entry;
 import io.kagami.raft.core.HardState;
 import io.kagami.raft.core.Snapshot;
+import io.kagami.raft.store.RaftStore;
 import io.microraft.model.log.LogEntry;
 import io.microraft.model.log.RaftGroupMembersView;
 import io.microraft.model.log.SnapshotChunk;

@@ -1,8 +1,8 @@
 package io.kagami.raft.group;
 
 import io.kagami.raft.Node;
-import io.kagami.raft.RaftStore;
 import io.kagami.raft.core.Progress;
+import io.kagami.raft.store.RaftStore;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

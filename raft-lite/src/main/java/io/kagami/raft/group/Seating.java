@@ -1,14 +1,14 @@
 package io.kagami.raft.group;
 
 import io.kagami.raft.Node;
-import io.kagami.raft.RaftStore;
-import io.kagami.raft.RaftStore.Stored;
 import io.kagami.raft.StoreFault;
 import io.kagami.raft.core.HardState;
 import io.kagami.raft.core.HardState.Seat;
 import io.kagami.raft.core.Member;
 import io.kagami.raft.core.Membership;
 import io.kagami.raft.core.Snapshot;
+import io.kagami.raft.store.RaftStore;
+import io.kagami.raft.store.RaftStore.Stored;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;

@@ -37,7 +37,7 @@ import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
 import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
-import io.kagami.protocol.PrivateMessages;
+import io.kagami.protocol.codec.PrivateMessages;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;

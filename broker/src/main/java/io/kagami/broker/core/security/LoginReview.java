@@ -2,14 +2,14 @@ package io.kagami.broker.core.security;
 
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.acl.SourceLogins;
-import io.kagami.protocol.LoginReport;
-import io.kagami.protocol.LoginReport.Login;
-import io.kagami.protocol.LoginReport.State;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.security.LoginMethod;
+import io.kagami.protocol.security.LoginReport;
+import io.kagami.protocol.security.LoginReport.Login;
+import io.kagami.protocol.security.LoginReport.State;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

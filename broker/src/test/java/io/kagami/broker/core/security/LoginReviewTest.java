@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.acl.SourceLogins;
-import io.kagami.protocol.LoginReport.State;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.security.ClientName;
 import io.kagami.protocol.security.LoginMethod;
+import io.kagami.protocol.security.LoginReport.State;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package io.kagami.cli.mirrors.action;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.ChoiceFacts;
 import io.kagami.cli.view.CutFacts;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Findings;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.PlanLines;
@@ -59,8 +59,8 @@ public record ChangeScreen(MirrorResponse response) {
         return refused().isEmpty()
                         && !hasMissedCut()
                         && having(StatusCode.STOP_BLOCKED).isEmpty()
-                ? Shell.DONE
-                : Shell.FAILED;
+                ? ExitCode.DONE
+                : ExitCode.FAILED;
     }
 
     /** Whether a consistent failover has made its topics writable without reaching the cut. */

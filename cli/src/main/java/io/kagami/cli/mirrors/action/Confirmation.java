@@ -1,6 +1,6 @@
 package io.kagami.cli.mirrors.action;
 
-import io.kagami.cli.ExitHint;
+import io.kagami.cli.view.ExitHint;
 import io.kagami.cli.view.LivePanel;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TerminalText;

@@ -1,8 +1,8 @@
 package io.kagami.cli.mirrors.action;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.view.ChoiceFacts;
 import io.kagami.cli.view.CutFacts;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.LossTable;
 import io.kagami.cli.view.NoticeJson;
@@ -66,7 +66,7 @@ public record MirrorResult(
             throw refusal(response);
         }
         List<TopicResult> done = succeeded(response);
-        boolean ok = new ChangeScreen(response).exitCode() == Shell.DONE;
+        boolean ok = new ChangeScreen(response).exitCode() == ExitCode.DONE;
         if (json) {
             screen.out().println(Json.write(resultJson(response, ok)));
         }
@@ -87,7 +87,7 @@ public record MirrorResult(
             screen.printError(
                     "No topic matches; none was " + (plan ? "changed" : lowerCase) + " in mirror " + mirror + ".");
         }
-        return ok ? Shell.DONE : Shell.FAILED;
+        return ok ? ExitCode.DONE : ExitCode.FAILED;
     }
 
     /** Prints a dry run before a prompt. Warnings and refusals come last, where they cannot scroll away. */

@@ -5,8 +5,8 @@ import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
-import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.MirrorOperation;
 import java.util.List;
 
 /** A subcommand that the broker runs as an operation. */

@@ -1,16 +1,16 @@
 package io.kagami.cli.mirrors.action;
 
-import io.kagami.cli.ExitHint;
 import io.kagami.cli.mirrors.report.MirrorRows;
 import io.kagami.cli.view.Bar;
+import io.kagami.cli.view.ExitHint;
 import io.kagami.cli.view.LivePanel;
 import io.kagami.cli.view.NoticeJson;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
 import io.kagami.cli.view.TextFit;
 import io.kagami.cli.wire.Wire;
-import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -1,6 +1,5 @@
 package io.kagami.cli.mirrors.inspect;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.ClientConfig;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.MirrorAction;
@@ -9,6 +8,7 @@ import io.kagami.cli.option.TopicOptions;
 import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.ChoiceFacts;
 import io.kagami.cli.view.CutFacts;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.FindingLines;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.MirrorSummary;
@@ -16,7 +16,6 @@ import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
-import io.kagami.protocol.LoginReport;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
@@ -24,6 +23,7 @@ import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.HostPort;
 import io.kagami.protocol.security.LoginMethod;
+import io.kagami.protocol.security.LoginReport;
 import io.kagami.protocol.status.TopicSummary;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -212,7 +212,7 @@ public final class CheckAction extends MirrorAction {
                 : ready;
         if (isConcise()) {
             print(answer(checked).lines(0));
-            return passed ? Shell.DONE : Shell.FAILED;
+            return passed ? ExitCode.DONE : ExitCode.FAILED;
         }
         List<String> lines = new ArrayList<>();
         if (json) {
@@ -255,6 +255,6 @@ public final class CheckAction extends MirrorAction {
         lines.stream()
                 .flatMap(line -> json ? Stream.of(line) : screen.fit(line).stream())
                 .forEach(screen.out()::println);
-        return passed ? Shell.DONE : Shell.FAILED;
+        return passed ? ExitCode.DONE : ExitCode.FAILED;
     }
 }

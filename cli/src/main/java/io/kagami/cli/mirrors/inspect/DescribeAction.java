@@ -1,6 +1,5 @@
 package io.kagami.cli.mirrors.inspect;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.manifest.ManifestWriter;
 import io.kagami.cli.mirrors.action.MirrorAction;
@@ -12,6 +11,7 @@ import io.kagami.cli.mirrors.report.PushRows;
 import io.kagami.cli.option.TopicOptions;
 import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.ChoiceFacts;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.MirrorSummary;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
@@ -80,7 +80,7 @@ public final class DescribeAction extends MirrorAction {
         if (watch.isSet()) {
             require(!byPartition, "--watch and --by-partition cannot be used together");
             watch.prepare(this, names, selection, failed).run();
-            return Shell.DONE;
+            return ExitCode.DONE;
         }
         Predicate<String> shown = selection.filter();
         try (Wire wire = connect()) {
@@ -97,7 +97,7 @@ public final class DescribeAction extends MirrorAction {
                 mirrors.forEach(each -> printRemarks(each, shown));
             }
         }
-        return Shell.DONE;
+        return ExitCode.DONE;
     }
 
     /** A broker of an early release sends no codes to decide from. */
@@ -148,7 +148,7 @@ public final class DescribeAction extends MirrorAction {
         try (Wire wire = connect()) {
             print(ManifestWriter.write(StoredMirrors.read(wire, names)).lines().toList());
         }
-        return Shell.DONE;
+        return ExitCode.DONE;
     }
 
     private void printTopics(

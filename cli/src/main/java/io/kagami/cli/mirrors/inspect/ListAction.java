@@ -1,9 +1,9 @@
 package io.kagami.cli.mirrors.inspect;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.MirrorAction;
 import io.kagami.cli.mirrors.report.MirrorRows;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.MirrorSummary;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TerminalText;
@@ -71,7 +71,7 @@ public final class ListAction extends MirrorAction {
                         .forEach(this::printNote);
             }
         }
-        return Shell.DONE;
+        return ExitCode.DONE;
     }
 
     /** Empty if the mirrors cannot be described; the listing is still of use then. */

@@ -1,8 +1,8 @@
 package io.kagami.cli.mirrors.inspect;
 
-import io.kagami.protocol.LoginReport;
-import io.kagami.protocol.LoginReport.Login;
-import io.kagami.protocol.LoginReport.State;
+import io.kagami.protocol.security.LoginReport;
+import io.kagami.protocol.security.LoginReport.Login;
+import io.kagami.protocol.security.LoginReport.State;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;

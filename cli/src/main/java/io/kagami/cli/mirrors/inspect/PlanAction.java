@@ -1,12 +1,12 @@
 package io.kagami.cli.mirrors.inspect;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.file.MirrorFile;
 import io.kagami.cli.mirrors.action.MirrorAction;
 import io.kagami.cli.mirrors.action.SourceOptions;
 import io.kagami.cli.mirrors.action.TruncationOptions;
 import io.kagami.cli.option.TopicOptions;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.FindingLines;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Numbers;
@@ -100,7 +100,7 @@ public final class PlanAction extends MirrorAction {
                         ? List.of(Json.write(json(mirror, plan, disk, findings, problems == 0)))
                         : lines(plan, disk, findings, problems))
                 .forEach(screen.out()::println);
-        return problems == 0 ? Shell.DONE : Shell.FAILED;
+        return problems == 0 ? ExitCode.DONE : ExitCode.FAILED;
     }
 
     private static String advice(short errorCode) {

@@ -1,6 +1,5 @@
 package io.kagami.cli.mirrors.inspect;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.MirrorAction;
 import io.kagami.cli.option.TopicOptions;
@@ -8,6 +7,7 @@ import io.kagami.cli.verify.Verification;
 import io.kagami.cli.verify.VerifyReport;
 import io.kagami.cli.verify.VerifyScope;
 import io.kagami.cli.view.Bar;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.FindingLines;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.LivePanel;
@@ -149,6 +149,6 @@ public final class VerifyAction extends MirrorAction {
             lines.addAll(List.of("", report.summary()));
         }
         lines.forEach(screen.out()::println);
-        return report.isEqual() ? Shell.DONE : Shell.FAILED;
+        return report.isEqual() ? ExitCode.DONE : ExitCode.FAILED;
     }
 }

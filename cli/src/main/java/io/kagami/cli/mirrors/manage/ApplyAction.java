@@ -1,11 +1,11 @@
 package io.kagami.cli.mirrors.manage;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.file.StoreUpload;
 import io.kagami.cli.manifest.ManifestReader;
 import io.kagami.cli.mirrors.action.MirrorAction;
 import io.kagami.cli.mirrors.report.SourceReport;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Unanswered;
@@ -88,7 +88,7 @@ public final class ApplyAction extends MirrorAction {
                                 .toList());
             }
             report(wire, response);
-            return Shell.DONE;
+            return ExitCode.DONE;
         } catch (Unanswered e) {
             throw new Refused(
                     e.getMessage()

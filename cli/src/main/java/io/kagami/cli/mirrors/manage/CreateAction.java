@@ -1,12 +1,12 @@
 package io.kagami.cli.mirrors.manage;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.file.MirrorFile;
 import io.kagami.cli.mirrors.action.MirrorAction;
 import io.kagami.cli.mirrors.action.MirrorResult;
 import io.kagami.cli.mirrors.action.SourceOptions;
 import io.kagami.cli.mirrors.report.SourceReport;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
@@ -49,7 +49,7 @@ public final class CreateAction extends MirrorAction {
         MirrorResult output = MirrorResult.ofMirror(this, mirror, false);
         try {
             create(source.read(this, mirror), output);
-            return Shell.DONE;
+            return ExitCode.DONE;
         } catch (MirrorFile.Invalid e) {
             if (json) {
                 printJson(output.resultJson(

@@ -1,14 +1,14 @@
 package io.kagami.cli.mirrors.manage;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.MirrorAction;
 import io.kagami.cli.mirrors.action.OperationView;
 import io.kagami.cli.mirrors.action.OperationWait;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Wire;
-import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.status.MirrorOperation;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -36,7 +36,7 @@ public final class OperationsAction extends MirrorAction {
                             ? List.of(Json.write(
                                     all.stream().map(OperationView::json).toList()))
                             : OperationView.table(all));
-            return Shell.DONE;
+            return ExitCode.DONE;
         }
     }
 }

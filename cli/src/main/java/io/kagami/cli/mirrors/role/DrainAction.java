@@ -5,7 +5,7 @@ import io.kagami.cli.mirrors.action.OperationView;
 import io.kagami.cli.option.TimeoutConverter;
 import io.kagami.cli.view.Screen;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
-import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.status.MirrorOperation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

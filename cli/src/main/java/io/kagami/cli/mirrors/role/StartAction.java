@@ -1,11 +1,11 @@
 package io.kagami.cli.mirrors.role;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.Change;
 import io.kagami.cli.mirrors.action.OperationAction;
 import io.kagami.cli.mirrors.action.TruncationOptions;
 import io.kagami.cli.mirrors.action.WatchOption;
+import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Screen;
 import io.kagami.protocol.PrivateApi;
 import java.util.List;
@@ -50,7 +50,7 @@ public final class StartAction extends OperationAction {
         require(!dryRun || !watch.isSet(), "--dry-run and --watch cannot be used together");
         Runnable progress = watch.prepare(this, List.of(mirror), selection, false);
         int code = super.run();
-        if (code == Shell.DONE) {
+        if (code == ExitCode.DONE) {
             progress.run();
         }
         return code;

@@ -4,7 +4,7 @@ import io.kagami.protocol.MirrorMessages.ScrubRequest;
 import io.kagami.protocol.MirrorMessages.ScrubResponse;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
-import io.kagami.protocol.PrivateMessages;
+import io.kagami.protocol.codec.PrivateMessages;
 import io.kagami.protocol.status.NodeScrub;
 import io.kagami.sim.client.Client;
 import io.kagami.sim.client.RequestFailed;

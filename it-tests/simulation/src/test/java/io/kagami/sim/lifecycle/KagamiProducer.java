@@ -1,6 +1,6 @@
 package io.kagami.sim.lifecycle;
 
-import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.mirror.Applications;
 import io.kagami.sim.world.Invariant;

@@ -35,7 +35,7 @@ class LifecycleMutantsTest extends MutantSuite {
             mutant(
                     "the Raft log is not flushed",
                     Invariant.FLUSHED,
-                    edit("raft/LogFiles", "out.write(frame); out.force();", "out.write(frame);")),
+                    edit("raft/store/LogFiles", "out.write(frame); out.force();", "out.write(frame);")),
             mutant(
                     "the high watermark ignores proposed ISR members",
                     Invariant.DURABILITY,
@@ -104,8 +104,8 @@ class LifecycleMutantsTest extends MutantSuite {
                     "a repair adopts the source's compaction",
                     Invariant.LAST_COPY,
                     edit("log/LogRepair", "donor.mayAdoptCompaction(chunk, log.view().endOffset())", "true"),
-                    edit("log/repair/ReplacementProof", "dropped.get(key) > 0 ? 0 : 1", "0"),
-                    edit("log/repair/ReplacementProof", "if (copied)", "if (false)")),
+                    edit("log/ReplacementProof", "dropped.get(key) > 0 ? 0 : 1", "0"),
+                    edit("log/ReplacementProof", "if (copied)", "if (false)")),
             mistakeMutant(
                     "a restore accepts the source's held configs",
                     Invariant.LAST_COPY,

@@ -2,7 +2,7 @@ package io.kagami.sim.lifecycle;
 
 import io.kagami.broker.core.cluster.Registration;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.cut.CutAudit;

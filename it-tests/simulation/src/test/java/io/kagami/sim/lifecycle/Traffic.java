@@ -1,6 +1,6 @@
 package io.kagami.sim.lifecycle;
 
-import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.sim.fault.Health;
 import io.kagami.sim.world.MachineProcess;
 import java.util.function.Consumer;

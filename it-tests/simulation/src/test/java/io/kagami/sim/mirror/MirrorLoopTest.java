@@ -23,7 +23,7 @@ import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
-import io.kagami.protocol.PrivateMessages;
+import io.kagami.protocol.codec.PrivateMessages;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.Admin;

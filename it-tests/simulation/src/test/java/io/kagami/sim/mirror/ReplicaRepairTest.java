@@ -10,7 +10,7 @@ import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.StatusCode;
-import io.kagami.raft.StoreDamaged;
+import io.kagami.raft.store.StoreDamaged;
 import io.kagami.sim.disk.Decay;
 import io.kagami.sim.fault.DiskAudit;
 import io.kagami.sim.fault.Health;

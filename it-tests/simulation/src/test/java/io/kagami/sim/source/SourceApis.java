@@ -4,7 +4,7 @@ import io.kagami.protocol.ApiVersionsAnswer;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
-import io.kagami.protocol.PrivateMessages;
+import io.kagami.protocol.codec.PrivateMessages;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;

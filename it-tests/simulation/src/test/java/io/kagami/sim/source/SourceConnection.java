@@ -1,7 +1,7 @@
 package io.kagami.sim.source;
 
 import io.kagami.protocol.Request;
-import io.kagami.protocol.Response;
+import io.kagami.protocol.codec.Response;
 import io.kagami.sim.world.MachineProcess;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;

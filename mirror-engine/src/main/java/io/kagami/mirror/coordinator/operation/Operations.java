@@ -9,7 +9,7 @@ import io.kagami.mirror.core.stop.FailoverChoice;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
-import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.StoredFailover;
 import java.util.ArrayList;
 import java.util.Comparator;

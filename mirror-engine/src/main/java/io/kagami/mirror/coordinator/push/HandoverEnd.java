@@ -16,7 +16,7 @@ import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.RetainedRecords.Range;
 import io.kagami.mirror.ports.SyncedOffsets;
-import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.HashMap;

@@ -12,7 +12,7 @@ import io.kagami.mirror.core.push.Push.Stage;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.status.PushStatus;
-import io.kagami.protocol.MirrorOperation.State;
+import io.kagami.protocol.status.MirrorOperation.State;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;

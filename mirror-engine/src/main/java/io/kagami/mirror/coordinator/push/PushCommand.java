@@ -19,7 +19,7 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.protocol.MirrorMessages.TopicResult;
-import io.kagami.protocol.MirrorOperation.State;
+import io.kagami.protocol.status.MirrorOperation.State;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;

@@ -22,7 +22,7 @@ import io.kagami.mirror.ports.LossLedger.Wait;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.sync.Syncs;
-import io.kagami.protocol.MirrorOperation.State;
+import io.kagami.protocol.status.MirrorOperation.State;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.HashSet;

@@ -4,7 +4,7 @@ import io.kagami.mirror.core.push.Push.Stage;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.PushStatus;
-import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;

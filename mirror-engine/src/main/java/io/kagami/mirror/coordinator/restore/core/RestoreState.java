@@ -1,6 +1,6 @@
 package io.kagami.mirror.coordinator.restore.core;
 
-import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Collection;
