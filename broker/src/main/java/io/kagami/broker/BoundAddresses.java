@@ -2,6 +2,7 @@ package io.kagami.broker;
 
 import io.kagami.broker.BrokerConfig.Listener;
 import io.kagami.broker.api.HostPort;
+import io.kagami.broker.config.Addresses;
 import io.kagami.broker.core.cluster.Registration;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -81,17 +82,17 @@ final class BoundAddresses {
             lines.add("METRICS=" + text(metrics));
         }
         for (Path directory : config.logDirs()) {
-            Path fresh = directory.resolve(Broker.PORTS_FILE + ".tmp");
+            Path fresh = directory.resolve(Addresses.PORTS_FILE + ".tmp");
             try {
                 Files.write(fresh, lines, StandardCharsets.UTF_8);
                 Files.move(
                         fresh,
-                        directory.resolve(Broker.PORTS_FILE),
+                        directory.resolve(Addresses.PORTS_FILE),
                         StandardCopyOption.ATOMIC_MOVE,
                         StandardCopyOption.REPLACE_EXISTING);
                 return;
             } catch (IOException e) {
-                LOG.warn("{} cannot be written in {}: {}", Broker.PORTS_FILE, directory, e.toString());
+                LOG.warn("{} cannot be written in {}: {}", Addresses.PORTS_FILE, directory, e.toString());
             }
         }
     }

@@ -7,6 +7,7 @@ import io.kagami.broker.clean.CleanerLoop;
 import io.kagami.broker.clean.CleanerMeters;
 import io.kagami.broker.clean.RecordRewriter;
 import io.kagami.broker.cluster.RaftCluster;
+import io.kagami.broker.config.Addresses;
 import io.kagami.broker.config.MetricsConfig;
 import io.kagami.broker.config.StatusPageAccess;
 import io.kagami.broker.core.cluster.Brokers;
@@ -72,7 +73,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Broker implements AutoCloseable {
     /** Name of the file in the data directory that holds the bound addresses, one {@code listener=host:port} a line. */
-    public static final String PORTS_FILE = "kagami.ports";
+    public static final String PORTS_FILE = Addresses.PORTS_FILE;
 
     private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
 

@@ -25,6 +25,7 @@ import io.kagami.broker.api.security.ImportHandler;
 import io.kagami.broker.api.security.MirrorAudit;
 import io.kagami.broker.api.security.SecurityApis;
 import io.kagami.broker.api.share.ShareApis;
+import io.kagami.broker.api.transactions.TransactionalAppends;
 import io.kagami.broker.audit.SecurityWriter;
 import io.kagami.broker.auth.BrokerSecurity;
 import io.kagami.broker.auth.ListenerOffers;
@@ -193,7 +194,8 @@ final class RequestHandlers {
         ShardContext shards =
                 new ShardContext(cluster, partitions, calls, node.clocks().wall());
         MetadataOptions metadataOptions = metadataOptions();
-        families.add(new StreamsGroupHandler(groups.groups(), new StreamsTopics(cluster, metadataOptions)).handlers());
+        families.add(new StreamsGroupHandler(groups.groups(), new StreamsTopics(cluster, metadataOptions)::create)
+                .handlers());
         ClusterMetadataPort metadata = new ClusterMetadataPort(
                 cluster,
                 partitions,
@@ -217,7 +219,7 @@ final class RequestHandlers {
                 ApiKeys.PRODUCE.id,
                 new ProduceHandler(
                         partitions,
-                        groups.transactions(),
+                        new TransactionalAppends(groups.transactions()::within)::append,
                         new ForwardedWrites(partitions, mirrors::forward),
                         groups.failovers(),
                         options.heap().inflatedBytesMax(),
@@ -371,7 +373,12 @@ final class RequestHandlers {
         Repairs repairs = started.add(
                 "repairs",
                 new RepairLoop(
-                        cluster, storage.logs(), partitions, mirrors.calls(), mirrors.inspections(), mirrors.states()));
+                        cluster,
+                        storage.logs(),
+                        partitions,
+                        mirrors.calls(),
+                        mirrors.inspections(),
+                        mirrors.states()::readState));
         repairs.recordLossesIn(mirrors::onLoss);
         ScrubCheckpoint checkpoint = new ScrubCheckpoint(
                 new WatchedDisk(new FileDisk(), storage.watch()),

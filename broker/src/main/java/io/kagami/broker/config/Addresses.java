@@ -13,7 +13,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The syntax of listeners and addresses in a server file, and the host names that they imply. */
-final class Addresses {
+public final class Addresses {
+    /** The file in which a running node lists its bound ports. */
+    public static final String PORTS_FILE = "kagami.ports";
+
     private static final String NAME = "[A-Za-z0-9_.-]+";
     private static final String IPV6 = "[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*(?:%[\\w.-]+)?";
     /** As in Kafka, the host may be empty, and the brackets of an IPv6 address are optional. */

@@ -3,7 +3,6 @@ package io.kagami.broker.config;
 import static io.kagami.broker.config.BrokerKey.LOG_DIR;
 import static io.kagami.broker.config.BrokerKey.LOG_DIRS;
 
-import io.kagami.broker.Broker;
 import io.kagami.broker.ConfigFault;
 import io.kagami.broker.cluster.ClusterReader;
 import io.kagami.log.LogDirectories;
@@ -132,7 +131,7 @@ final class ImageVolumes {
 
     private static boolean holdsData(Path directory) {
         return ClusterReader.isMetadata(directory.resolve("cluster_metadata"))
-                || Files.exists(directory.resolve(Broker.PORTS_FILE))
+                || Files.exists(directory.resolve(Addresses.PORTS_FILE))
                 || (Files.isDirectory(directory) && LogDirectories.holdsLogs(directory));
     }
 }

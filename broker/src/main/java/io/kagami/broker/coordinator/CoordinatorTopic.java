@@ -12,4 +12,10 @@ public record CoordinatorTopic(int partitions, int replicationFactor, Map<String
     public CoordinatorTopic {
         configs = Map.copyOf(configs);
     }
+
+    /** Hashes a group or transactional ID as Kafka does, so that an adopted topic stays valid. */
+    public static int partitionOf(String key, int partitions) {
+        int hash = key.hashCode();
+        return (hash == Integer.MIN_VALUE ? 0 : Math.abs(hash)) % partitions;
+    }
 }

@@ -33,10 +33,4 @@ public record OffsetsTopic(int partitions, int segmentBytes, int replicationFact
                         "segment.bytes", Integer.toString(segmentBytes),
                         "compression.type", "producer"));
     }
-
-    /** As Kafka chooses it, so that a topic copied from there is read right. */
-    public static int partitionOf(String groupId, int partitions) {
-        int hash = groupId.hashCode();
-        return (hash == Integer.MIN_VALUE ? 0 : Math.abs(hash)) % partitions;
-    }
 }

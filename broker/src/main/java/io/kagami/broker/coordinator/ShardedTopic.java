@@ -55,7 +55,7 @@ final class ShardedTopic<H extends ShardRuntime<?, ?>> {
     /** The partition that holds this key; empty while there is no such topic. */
     Optional<PartitionImage> partitionImage(String key) {
         return Optional.ofNullable(cluster.image().topics().get(name))
-                .map(topic -> topic.partition(OffsetsTopic.partitionOf(key, topic.partitions())));
+                .map(topic -> topic.partition(CoordinatorTopic.partitionOf(key, topic.partitions())));
     }
 
     /** The broker that coordinates this key, or {@link PartitionImage#NO_LEADER}. */
@@ -76,7 +76,7 @@ final class ShardedTopic<H extends ShardRuntime<?, ?>> {
     /** -1 while there is no such topic. */
     int partitionOf(String key) {
         int count = topic.partitions();
-        return count == 0 ? -1 : OffsetsTopic.partitionOf(key, count);
+        return count == 0 ? -1 : CoordinatorTopic.partitionOf(key, count);
     }
 
     /** Empty unless this broker leads the partition. Starts or unloads its shard if the leadership has changed. */

@@ -4,8 +4,6 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.core.mirror.StoredState;
-import io.kagami.broker.mirror.state.StateStore;
 import io.kagami.broker.partition.Replica;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.log.Removals;
@@ -14,6 +12,7 @@ import io.kagami.log.repair.Donor;
 import io.kagami.log.repair.Donor.Chunk;
 import io.kagami.log.repair.Donor.Unavailable;
 import io.kagami.mirror.core.Lifecycle;
+import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.SourceLoss;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -50,7 +49,7 @@ final class Donors {
     private final Cluster cluster;
     private final NodeCalls calls;
     private final Inspections sources;
-    private final StateStore states;
+    private final MirrorStates states;
     private final Map<String, Unavailable> silent = new HashMap<>();
 
     private final Map<Replica, Source> askedSources = new HashMap<>();
@@ -58,7 +57,7 @@ final class Donors {
 
     private record Fetched(Chunk chunk, int throttleMs) {}
 
-    Donors(Cluster cluster, NodeCalls calls, Inspections sources, StateStore states) {
+    Donors(Cluster cluster, NodeCalls calls, Inspections sources, MirrorStates states) {
         this.cluster = cluster;
         this.calls = calls;
         this.sources = sources;
@@ -126,13 +125,13 @@ final class Donors {
         String name = "the state of mirror " + topic.mirror();
         try {
             requireResponsive(name);
-            StoredState stored = Tasks.orTimeout(states.read(replica.id()).copy(), TIMEOUT_MS)
-                    .join()
-                    .state();
+            Optional<PartitionState> stored = Tasks.orTimeout(
+                            states.read(replica.id()).copy(), TIMEOUT_MS)
+                    .join();
             // A lost source topic will never supply a range, and consumers could not read past one that waits for it.
-            boolean unaligned = stored != null
-                    && (Lifecycle.mayHaveForeignRecords(stored.state())
-                            || SourceLoss.of(stored.state()).isPresent());
+            boolean unaligned = stored.filter(state -> Lifecycle.mayHaveForeignRecords(state)
+                            || SourceLoss.of(state).isPresent())
+                    .isPresent();
             if (unaligned) {
                 incomplete.add(replica);
             }

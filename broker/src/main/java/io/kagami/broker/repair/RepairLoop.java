@@ -7,7 +7,6 @@ import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrsChanged;
 import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.mirror.state.StateStore;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.partition.RecordRemover;
 import io.kagami.broker.partition.Replica;
@@ -61,7 +60,7 @@ public final class RepairLoop implements Repairs, AutoCloseable {
     private final Partitions partitions;
     private final NodeCalls calls;
     private final Inspections sources;
-    private final StateStore states;
+    private final MirrorStates states;
     private final ScheduledExecutorService thread = Platform.current().newLoop("repair");
     private final ExecutorService reader = Platform.current().newPool("repair-donor", 1);
     private final Map<LogIntegrity, Episode> episodes = new ConcurrentHashMap<>();
@@ -90,7 +89,7 @@ public final class RepairLoop implements Repairs, AutoCloseable {
             Partitions partitions,
             NodeCalls calls,
             Inspections sources,
-            StateStore states) {
+            MirrorStates states) {
         this.cluster = cluster;
         this.logs = logs;
         this.partitions = partitions;

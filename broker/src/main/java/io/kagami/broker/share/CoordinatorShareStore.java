@@ -7,7 +7,6 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.group.ShareOffsets;
 import io.kagami.broker.core.group.ShareOffsets.Exchanged;
 import io.kagami.broker.core.group.ShareOffsets.Held;
-import io.kagami.broker.mirror.state.StateCalls.Write;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.protocol.Causes;

@@ -21,7 +21,7 @@ class NamesTest {
     @ParameterizedTest
     @CsvSource({"g,50,3", "console-consumer-91045,5,0", "polygenelubricants,50,0", "my-app,50,0", "'',50,0"})
     void aGroupIsOnThePartitionWhereKafkaPutsIt(String groupId, int partitions, int expected) {
-        assertThat(OffsetsTopic.partitionOf(groupId, partitions)).isEqualTo(expected);
+        assertThat(CoordinatorTopic.partitionOf(groupId, partitions)).isEqualTo(expected);
     }
 
     @Test

@@ -8,7 +8,7 @@ import io.kagami.broker.api.PatternLoop;
 import io.kagami.broker.api.Repeats;
 import io.kagami.broker.coordinator.GroupCoordinator;
 import io.kagami.broker.coordinator.ShardUnavailable;
-import io.kagami.broker.core.group.GroupShard;
+import io.kagami.broker.core.group.Heartbeat;
 import io.kagami.broker.core.group.RegexLookup;
 import io.kagami.broker.core.security.Access;
 import io.kagami.broker.net.Session;
@@ -56,7 +56,7 @@ public final class ConsumerGroupHandler {
     public CompletionStage<ApiMessage> heartbeat(Request request, Session session) {
         ConsumerGroupHeartbeatRequestData body = (ConsumerGroupHeartbeatRequestData) request.body();
         String clientId = request.header().clientId();
-        GroupShard.Heartbeat beat = new GroupShard.Heartbeat(
+        Heartbeat beat = new Heartbeat(
                 body,
                 request.version(),
                 clientId == null ? "" : clientId,
@@ -72,7 +72,7 @@ public final class ConsumerGroupHandler {
         return response.whenComplete((done, failure) -> inFlight.remove(sender, response));
     }
 
-    private CompletionStage<ApiMessage> send(GroupShard.Heartbeat beat, Session session) {
+    private CompletionStage<ApiMessage> send(Heartbeat beat, Session session) {
         String groupId = beat.request().groupId();
         return atShard(
                         coordinator,

@@ -6,7 +6,7 @@ import io.kagami.broker.coordinator.GroupCoordinator;
 import io.kagami.broker.coordinator.ShardHost;
 import io.kagami.broker.coordinator.ShardUnavailable;
 import io.kagami.broker.core.cluster.Uuids;
-import io.kagami.broker.core.group.GroupShard;
+import io.kagami.broker.core.group.Join;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
@@ -63,7 +63,7 @@ public final class GroupHandler {
         String clientId =
                 request.header().clientId() == null ? "" : request.header().clientId();
         String host = String.valueOf(session.peer().getAddress());
-        GroupShard.Join join = new GroupShard.Join(
+        Join join = new Join(
                 body,
                 request.version(),
                 clientId,

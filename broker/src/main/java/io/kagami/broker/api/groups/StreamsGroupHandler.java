@@ -3,19 +3,22 @@ package io.kagami.broker.api.groups;
 import io.kagami.broker.api.CoordinatorResponses;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.Repeats;
-import io.kagami.broker.api.admin.StreamsTopics;
 import io.kagami.broker.coordinator.GroupCoordinator;
 import io.kagami.broker.core.group.GroupShard;
-import io.kagami.broker.core.group.GroupShard.StreamsReply;
+import io.kagami.broker.core.group.StreamsHeartbeat;
+import io.kagami.broker.core.group.StreamsReply;
 import io.kagami.broker.core.security.Access;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.platform.Tasks;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.StreamsGroupDescribeRequestData;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.DescribedGroup;
@@ -32,9 +35,14 @@ public final class StreamsGroupHandler {
     private static final byte NOT_STORED = 1;
 
     private final GroupCoordinator coordinator;
-    private final StreamsTopics topics;
+    private final InternalTopics topics;
 
-    public StreamsGroupHandler(GroupCoordinator coordinator, StreamsTopics topics) {
+    public interface InternalTopics {
+        /** Completes with the reason why a topic cannot be created, if there is one. */
+        CompletionStage<Optional<String>> create(List<CreatableTopic> missing, Access access);
+    }
+
+    public StreamsGroupHandler(GroupCoordinator coordinator, InternalTopics topics) {
         this.coordinator = coordinator;
         this.topics = topics;
     }
@@ -46,7 +54,7 @@ public final class StreamsGroupHandler {
 
     private CompletionStage<ApiMessage> heartbeat(Request request, Session session) {
         StreamsGroupHeartbeatRequestData body = (StreamsGroupHeartbeatRequestData) request.body();
-        GroupShard.StreamsHeartbeat beat = new GroupShard.StreamsHeartbeat(
+        StreamsHeartbeat beat = new StreamsHeartbeat(
                 body,
                 request.version(),
                 Objects.requireNonNullElse(request.header().clientId(), ""),

@@ -5,8 +5,6 @@ import io.kagami.broker.api.PendingFailovers;
 import io.kagami.broker.api.produce.ProduceCheck.RecordFault;
 import io.kagami.broker.api.produce.ProduceCheck.Verdict;
 import io.kagami.broker.api.produce.RefusedWriteLog.Client;
-import io.kagami.broker.api.transactions.TransactionalAppends;
-import io.kagami.broker.coordinator.TxnCoordinator;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.net.CloseConnection;
@@ -54,6 +52,11 @@ import org.apache.kafka.common.protocol.Errors;
  * a client can notice. A batch that its producer sent before is answered as it was the first time.
  */
 public final class ProduceHandler implements Handler {
+    public interface Transactions {
+        /** Appends a transactional batch once its coordinator has confirmed the transaction. */
+        CompletionStage<Appended> append(Partition partition, ByteBuffer batch, String transactionalId, short version);
+    }
+
     /** With these the partition is not here, or not whole, and nothing is said of its log. */
     private static final Set<Errors> NOT_SERVED = EnumSet.of(
             Errors.NOT_LEADER_OR_FOLLOWER,
@@ -66,7 +69,7 @@ public final class ProduceHandler implements Handler {
     private final Partitions partitions;
     private final int inflatedBytesMax;
     private final InstantSource clock;
-    private final TransactionalAppends transactions;
+    private final Transactions transactions;
     private final ForwardedWrites forwards;
     private final PendingFailovers failovers;
     private final RefusedWriteLog refusedWrites;
@@ -75,14 +78,14 @@ public final class ProduceHandler implements Handler {
     /** @param inflatedBytesMax what the records of one batch may inflate to while they are checked */
     public ProduceHandler(
             Partitions partitions,
-            TxnCoordinator transactions,
+            Transactions transactions,
             ForwardedWrites forwards,
             PendingFailovers failovers,
             int inflatedBytesMax,
             InstantSource clock) {
         this.forwards = forwards;
         this.failovers = failovers;
-        this.transactions = new TransactionalAppends(transactions::within);
+        this.transactions = transactions;
         this.partitions = partitions;
         this.inflatedBytesMax = inflatedBytesMax;
         this.clock = clock;

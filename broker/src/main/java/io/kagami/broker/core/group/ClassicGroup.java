@@ -2,7 +2,6 @@ package io.kagami.broker.core.group;
 
 import io.kagami.broker.core.group.GroupRecord.Generation;
 import io.kagami.broker.core.group.GroupRecord.StoredMember;
-import io.kagami.broker.core.group.Member.Protocol;
 import io.kagami.broker.core.shard.Allowance;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -307,7 +306,7 @@ final class ClassicGroup implements Subscribers {
     long bytes() {
         long bytes = Footprint.group(groupId) + Allowance.text(protocolType) + pendingBytes + offsets.bytes();
         for (Member member : members.values()) {
-            bytes += Footprint.member(member);
+            bytes += member.footprint();
         }
         return bytes;
     }
@@ -446,5 +445,9 @@ final class ClassicGroup implements Subscribers {
     @Override
     public boolean isIdle() {
         return !isRunning();
+    }
+
+    boolean withheld() {
+        return withheld;
     }
 }

@@ -5,7 +5,6 @@ import io.kagami.broker.core.group.ConsumerGroupRecord.Holding;
 import io.kagami.broker.core.group.ConsumerGroupRecord.Membership;
 import io.kagami.broker.core.group.ConsumerGroupRecord.Step;
 import io.kagami.broker.core.group.Deadlines.Kind;
-import io.kagami.broker.core.group.Member.Protocol;
 import io.kagami.broker.core.group.ReconciledGroup.Seat;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -64,7 +63,7 @@ final class ClassicMembers {
         }
     }
 
-    Outcome join(long token, ConsumerGroup group, GroupShard.Join join, long nowMs) {
+    Outcome join(long token, ConsumerGroup group, Join join, long nowMs) {
         JoinGroupRequestData request = join.request();
         String memberId = request.memberId().isEmpty() ? join.uniqueSuffix() : request.memberId();
         return answer(
@@ -77,8 +76,7 @@ final class ClassicMembers {
                         .setErrorCode(error));
     }
 
-    private JoinGroupResponseData join(
-            ConsumerGroup group, GroupShard.Join join, String memberId, Outcome.Builder out) {
+    private JoinGroupResponseData join(ConsumerGroup group, Join join, String memberId, Outcome.Builder out) {
         JoinGroupRequestData request = join.request();
         String instanceId = request.groupInstanceId();
         List<Protocol> protocols = new ArrayList<>();

@@ -1,7 +1,6 @@
 package io.kagami.broker.core.group;
 
 import io.kagami.broker.core.group.GroupRecord.Metadata;
-import io.kagami.broker.core.group.Member.Protocol;
 import io.kagami.broker.core.shard.Allowance;
 import io.kagami.protocol.LongNames;
 import java.util.ArrayList;
@@ -55,7 +54,7 @@ final class ClassicRules {
     }
 
     /** Replies with {@link JoinGroupResponseData}. */
-    Outcome join(long token, GroupShard.Join join, long nowMs) {
+    Outcome join(long token, Join join, long nowMs) {
         JoinGroupRequestData request = join.request();
         Outcome.Builder out = new Outcome.Builder(request.groupId(), nowMs);
         boolean unknown = request.memberId().isEmpty();
@@ -100,7 +99,7 @@ final class ClassicRules {
         return out.build();
     }
 
-    private Errors withinBounds(ClassicGroup group, GroupShard.Join join, List<Protocol> protocols) {
+    private Errors withinBounds(ClassicGroup group, Join join, List<Protocol> protocols) {
         String memberId = join.request().memberId();
         long bytes = Member.bytes(protocols);
         if (bytes > limits.memberBytesMax() || protocols.size() > PROTOCOLS_MAX) {
@@ -118,7 +117,7 @@ final class ClassicRules {
     }
 
     /** A static member that returns takes the place of its predecessor. */
-    private static boolean namesFit(ClassicGroup group, GroupShard.Join join) {
+    private static boolean namesFit(ClassicGroup group, Join join) {
         String instanceId = join.request().groupInstanceId();
         long characters = (long) length(instanceId) + length(join.clientId());
         for (Member member : group.members()) {
@@ -130,7 +129,7 @@ final class ClassicRules {
     }
 
     /** A member that only asks for its ID needs the room too, because it joins next. */
-    private boolean hasRoom(ClassicGroup group, GroupShard.Join join, JoinAsk ask) {
+    private boolean hasRoom(ClassicGroup group, Join join, JoinAsk ask) {
         JoinGroupRequestData request = join.request();
         String memberId = request.memberId();
         if (!memberId.isEmpty() && !group.isPending(memberId)) {
@@ -143,15 +142,15 @@ final class ClassicRules {
         Member old = next.isStatic() ? group.staticMember(next.instanceId()) : null;
         if (old != null) {
             next.assignment = old.assignment;
-            return allowance.admits(Footprint.member(next) - Footprint.member(old), true);
+            return allowance.admits(next.footprint() - old.footprint(), true);
         }
-        long growth = Footprint.member(next)
+        long growth = next.footprint()
                 + (group.members().isEmpty() ? Allowance.text(request.protocolType()) : 0)
                 + (groups.containsKey(group.groupId()) ? 0 : Footprint.group(group.groupId()));
         return allowance.admits(growth, false);
     }
 
-    private static String newMemberId(GroupShard.Join join) {
+    private static String newMemberId(Join join) {
         String prefix = Objects.requireNonNullElse(join.request().groupInstanceId(), join.clientId());
         return prefix.substring(0, Math.min(prefix.length(), MEMBER_ID_PREFIX_MAX)) + "-" + join.uniqueSuffix();
     }
@@ -160,7 +159,7 @@ final class ClassicRules {
         return nameOrNull == null ? 0 : nameOrNull.length();
     }
 
-    private void joinUnknown(ClassicGroup group, GroupShard.Join join, JoinAsk ask, Outcome.Builder out) {
+    private void joinUnknown(ClassicGroup group, Join join, JoinAsk ask, Outcome.Builder out) {
         JoinGroupRequestData request = join.request();
         String instanceId = request.groupInstanceId();
         String memberId = newMemberId(join);
@@ -178,7 +177,7 @@ final class ClassicRules {
 
     /** A static member without its member id: it restarted. In a stable group nobody else needs to notice. */
     private void joinReturning(
-            ClassicGroup group, Member old, Member next, GroupShard.Join join, JoinAsk ask, Outcome.Builder out) {
+            ClassicGroup group, Member old, Member next, Join join, JoinAsk ask, Outcome.Builder out) {
         List<Member> after = new ArrayList<>(group.members());
         after.remove(old);
         after.add(next);
@@ -218,7 +217,7 @@ final class ClassicRules {
         return list;
     }
 
-    private void joinKnown(ClassicGroup group, GroupShard.Join join, JoinAsk ask, Outcome.Builder out) {
+    private void joinKnown(ClassicGroup group, Join join, JoinAsk ask, Outcome.Builder out) {
         JoinGroupRequestData request = join.request();
         String memberId = request.memberId();
         if (group.isPending(memberId)) {
@@ -263,7 +262,7 @@ final class ClassicRules {
         }
     }
 
-    private static Member member(String memberId, GroupShard.Join join, JoinAsk ask) {
+    private static Member member(String memberId, Join join, JoinAsk ask) {
         return new Member(
                 memberId,
                 join.request().groupInstanceId(),

@@ -66,7 +66,7 @@ public sealed interface ConsumerGroupRecord extends GroupRecord {
     }
 
     /** What is only known of a member that speaks the classic protocol. */
-    record ClassicSide(int sessionTimeoutMs, List<Member.Protocol> protocols) {}
+    record ClassicSide(int sessionTimeoutMs, List<Protocol> protocols) {}
 
     /**
      * Where a member stands on its way to the target.

@@ -14,7 +14,6 @@ import io.kagami.broker.core.group.ConsumerGroupRecord.Step;
 import io.kagami.broker.core.group.ConsumerGroupRecord.Target;
 import io.kagami.broker.core.group.ConsumerGroupRecord.TargetEpoch;
 import io.kagami.broker.core.group.ConsumerGroupRecord.TargetStamp;
-import io.kagami.broker.core.group.Member.Protocol;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -82,7 +82,7 @@ final class ConsumerGroups extends ReconciledGroups<ConsumerGroup, ConsumerDraft
     }
 
     /** Replies with {@link ConsumerGroupHeartbeatResponseData} or a {@link RegexLookup}. */
-    Outcome heartbeat(long token, GroupShard.Heartbeat beat, long nowMs) {
+    Outcome heartbeat(long token, Heartbeat beat, long nowMs) {
         ConsumerGroupHeartbeatRequestData request = beat.request();
         Outcome.Builder out = new Outcome.Builder(request.groupId(), nowMs);
         try {
@@ -100,7 +100,7 @@ final class ConsumerGroups extends ReconciledGroups<ConsumerGroup, ConsumerDraft
         }
     }
 
-    private Object alive(GroupShard.Heartbeat beat, Outcome.Builder out) {
+    private Object alive(Heartbeat beat, Outcome.Builder out) {
         ConsumerGroupHeartbeatRequestData request = beat.request();
         boolean joining = request.memberEpoch() == JOINING;
         ConsumerDraft draft = draft(request.groupId(), joining);
@@ -147,7 +147,7 @@ final class ConsumerGroups extends ReconciledGroups<ConsumerGroup, ConsumerDraft
     }
 
     /** What the member says now, and what it said before where it says nothing. */
-    private static Membership profile(Seat<Membership, Uuid> before, GroupShard.Heartbeat beat) {
+    private static Membership profile(Seat<Membership, Uuid> before, Heartbeat beat) {
         ConsumerGroupHeartbeatRequestData request = beat.request();
         Membership old = before == null
                 ? new Membership(null, null, "", "", new TreeSet<>(), "", -1, null, null)

@@ -2,7 +2,6 @@ package io.kagami.broker.core.group;
 
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.core.group.Member.Protocol;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

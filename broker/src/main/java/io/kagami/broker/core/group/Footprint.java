@@ -7,7 +7,6 @@ import io.kagami.broker.core.group.ConsumerGroupRecord.Holding;
 import io.kagami.broker.core.group.ConsumerGroupRecord.Matches;
 import io.kagami.broker.core.group.ConsumerGroupRecord.Membership;
 import io.kagami.broker.core.group.GroupRecord.Offset;
-import io.kagami.broker.core.group.Member.Protocol;
 import io.kagami.broker.core.group.ShareGroupRecord.Subscription;
 import io.kagami.broker.core.group.StreamsGroupRecord.StreamsMember;
 import io.kagami.protocol.LongNames;
@@ -54,13 +53,8 @@ final class Footprint {
         return PENDING_MEMBER + id(memberId);
     }
 
-    static long member(Member member) {
-        return MEMBER
-                + id(member.id())
-                + id(member.instanceId())
-                + text(member.clientId())
-                + protocols(member.protocols)
-                + assignment(member.assignment);
+    static long member(String id, String instanceId, String clientId, List<Protocol> protocols, byte[] assignment) {
+        return MEMBER + id(id) + id(instanceId) + text(clientId) + protocols(protocols) + assignment(assignment);
     }
 
     static long protocols(List<Protocol> protocols) {

@@ -89,9 +89,11 @@ public enum GroupKey {
     STREAMS_ASSIGNOR(
             "streams.assignor.name",
             ConfigDef.Type.STRING,
-            TaskAssignment.NAME,
-            ValidString.in(TaskAssignment.NAME),
+            GroupKey.STICKY_ASSIGNOR,
+            ValidString.in(GroupKey.STICKY_ASSIGNOR),
             "The task assignor. Only sticky exists.");
+
+    public static final String STICKY_ASSIGNOR = "sticky";
 
     /** Each heartbeat interval, and the session timeout that it must be below. */
     public static final Map<GroupKey, GroupKey> SESSIONS_BY_HEARTBEAT = Map.of(

@@ -23,13 +23,10 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
-import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
-import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
-import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.LeaveGroupRequestData.MemberIdentity;
 import org.apache.kafka.common.message.LeaveGroupResponseData;
@@ -42,8 +39,6 @@ import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchRespon
 import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
-import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
-import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -216,54 +211,6 @@ public final class GroupShard implements Shard<Outcome> {
         rules.limits(limits);
     }
 
-    /**
-     * A JoinGroup with what the connection knows.
-     *
-     * @param clientHost as Kafka shows it, {@code /127.0.0.1}
-     * @param uniqueSuffix end of the member id, should one be made
-     */
-    public record Join(
-            JoinGroupRequestData request, short version, String clientId, String clientHost, String uniqueSuffix) {}
-
-    /**
-     * A ConsumerGroupHeartbeat with what the connection knows.
-     *
-     * @param clientHost as Kafka shows it, {@code /127.0.0.1}
-     * @param newId the member's id, should one be made
-     * @param resolved null at first; the shard may then reply with a {@link RegexLookup}
-     */
-    public record Heartbeat(
-            ConsumerGroupHeartbeatRequestData request,
-            short version,
-            String clientId,
-            String clientHost,
-            String newId,
-            RegexLookup.Result resolved) {
-        public Heartbeat with(RegexLookup.Result result) {
-            return new Heartbeat(request, version, clientId, clientHost, newId, result);
-        }
-    }
-
-    /**
-     * A StreamsGroupHeartbeat with what the connection knows.
-     *
-     * @param clientHost as Kafka shows it, {@code /127.0.0.1}
-     */
-    public record StreamsHeartbeat(
-            StreamsGroupHeartbeatRequestData request, short version, String clientId, String clientHost) {}
-
-    /** @param topicsToCreate the missing internal topics, which the response's status names */
-    public record StreamsReply(StreamsGroupHeartbeatResponseData response, List<CreatableTopic> topicsToCreate) {
-        /** @param message may be null */
-        public static StreamsReply failed(Errors error, String message) {
-            return new StreamsReply(
-                    new StreamsGroupHeartbeatResponseData()
-                            .setErrorCode(error.code())
-                            .setErrorMessage(message),
-                    List.of());
-        }
-    }
-
     /** The only writer of what the log holds. While loading no timers run. */
     public void replay(GroupRecord record) {
         if (record instanceof Offset offset) {
@@ -396,10 +343,8 @@ public final class GroupShard implements Shard<Outcome> {
     public void onLoaded(long nowMs) {
         live = true;
         for (ClassicGroup group : groups.values()) {
-            group.members().forEach(member -> rebalance.heard(group, member, nowMs));
-            group.withheld = !group.members().isEmpty()
-                    && group.members().stream().allMatch(member -> EmbeddedProtocol.isBlank(member.assignment));
-            if (group.withheld) {
+            rebalance.onLoaded(group, nowMs);
+            if (group.withheld()) {
                 review(group.groupId());
             }
         }
@@ -726,7 +671,7 @@ public final class GroupShard implements Shard<Outcome> {
                             .setClientId(member.clientId())
                             .setClientHost(member.clientHost())
                             .setMemberMetadata(stable ? member.metadata(group.protocol()) : Member.NOTHING)
-                            .setMemberAssignment(member.assignment));
+                            .setMemberAssignment(member.assignment()));
         }
         return described;
     }

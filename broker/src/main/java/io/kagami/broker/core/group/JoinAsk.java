@@ -1,6 +1,5 @@
 package io.kagami.broker.core.group;
 
-import io.kagami.broker.core.group.Member.Protocol;
 import java.util.List;
 
 /** What a JoinGroup asks for, once it is checked. */

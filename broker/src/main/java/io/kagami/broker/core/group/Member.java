@@ -9,10 +9,6 @@ final class Member {
     static final long NO_TOKEN = 0;
     static final byte[] NOTHING = new byte[0];
 
-    /** One protocol that a member can use, in its order of preference; nobody changes the bytes. */
-    @SuppressWarnings("ArrayRecordComponent")
-    record Protocol(String name, byte[] metadata) {}
-
     private final String id;
     private final String instanceId;
     private final String clientId;
@@ -133,5 +129,33 @@ final class Member {
                 sessionTimeoutMs,
                 metadata(protocol),
                 newAssignment);
+    }
+
+    long footprint() {
+        return Footprint.member(id, instanceId, clientId, protocols, assignment);
+    }
+
+    int sessionTimeoutMs() {
+        return sessionTimeoutMs;
+    }
+
+    int rebalanceTimeoutMs() {
+        return rebalanceTimeoutMs;
+    }
+
+    List<Protocol> protocols() {
+        return protocols;
+    }
+
+    byte[] assignment() {
+        return assignment;
+    }
+
+    long joinToken() {
+        return joinToken;
+    }
+
+    long syncToken() {
+        return syncToken;
     }
 }

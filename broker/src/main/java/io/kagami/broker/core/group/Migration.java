@@ -55,8 +55,8 @@ final class Migration {
         EmbeddedProtocol embedded = new EmbeddedProtocol(rules.image());
         for (Member member : group.members()) {
             try {
-                Map<Uuid, Set<Integer>> assigned = embedded.assigned(member.assignment);
-                ConsumerProtocolSubscription wants = EmbeddedProtocol.subscription(member.protocols);
+                Map<Uuid, Set<Integer>> assigned = embedded.assigned(member.assignment());
+                ConsumerProtocolSubscription wants = EmbeddedProtocol.subscription(member.protocols());
                 draft.write(new Profile(
                         groupId,
                         member.id(),
@@ -67,9 +67,9 @@ final class Migration {
                                 member.clientHost(),
                                 new TreeSet<>(wants.topics()),
                                 "",
-                                member.rebalanceTimeoutMs,
+                                member.rebalanceTimeoutMs(),
                                 null,
-                                new ClassicSide(member.sessionTimeoutMs, member.protocols))));
+                                new ClassicSide(member.sessionTimeoutMs(), member.protocols()))));
                 draft.aim(member.id(), assigned);
                 draft.hold(member.id(), new Holding<>(epoch, epoch, Step.STABLE, since(epoch, assigned), Map.of()));
             } catch (RuntimeException unreadable) {
@@ -82,7 +82,7 @@ final class Migration {
                 groupId,
                 new GroupEpoch(
                         epoch,
-                        group.withheld
+                        group.withheld()
                                 ? ConsumerGroup.WITHHELD
                                 : rules.hash(draft.group().topics()))));
         return draft;

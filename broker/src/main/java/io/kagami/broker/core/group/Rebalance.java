@@ -388,4 +388,10 @@ final class Rebalance {
         member.syncToken = Member.NO_TOKEN;
         return token;
     }
+
+    void onLoaded(ClassicGroup group, long nowMs) {
+        group.members().forEach(member -> heard(group, member, nowMs));
+        group.withheld = !group.members().isEmpty()
+                && group.members().stream().allMatch(member -> EmbeddedProtocol.isBlank(member.assignment));
+    }
 }

@@ -27,8 +27,8 @@ final class Refusals {
             return new ConsumerGroupHeartbeatResponseData()
                     .setErrorCode(beat.errorCode() != 0 ? beat.errorCode() : error.code());
         }
-        if (reply instanceof GroupShard.StreamsReply) {
-            return GroupShard.StreamsReply.failed(error, null);
+        if (reply instanceof StreamsReply) {
+            return StreamsReply.failed(error, null);
         }
         if (reply instanceof ShareGroupHeartbeatResponseData) {
             return new ShareGroupHeartbeatResponseData().setErrorCode(error.code());

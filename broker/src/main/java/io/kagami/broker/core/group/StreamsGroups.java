@@ -1,8 +1,6 @@
 package io.kagami.broker.core.group;
 
 import io.kagami.broker.core.group.ConsumerGroupRecord.Holding;
-import io.kagami.broker.core.group.GroupShard.StreamsHeartbeat;
-import io.kagami.broker.core.group.GroupShard.StreamsReply;
 import io.kagami.broker.core.group.ReconciledGroup.Seat;
 import io.kagami.broker.core.group.StreamsGroupRecord.QueryEndpoint;
 import io.kagami.broker.core.group.StreamsGroupRecord.StreamsMember;

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * state. No process gets a task twice, so there may be fewer standbys than are wanted.
  */
 public final class TaskAssignment {
-    public static final String NAME = "sticky";
+    public static final String NAME = GroupKey.STICKY_ASSIGNOR;
 
     /** Taking from every subtopology in turn keeps the members' shares of each one even. */
     private static final Comparator<Task> BY_PARTITION =

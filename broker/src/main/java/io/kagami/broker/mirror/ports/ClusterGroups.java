@@ -2,6 +2,7 @@ package io.kagami.broker.mirror.ports;
 
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.coordinator.CoordinatorGroups;
+import io.kagami.broker.coordinator.CoordinatorTopic;
 import io.kagami.broker.coordinator.OffsetsTopic;
 import io.kagami.broker.coordinator.SharedCall;
 import io.kagami.broker.core.cluster.TopicImage;
@@ -100,7 +101,7 @@ public final class ClusterGroups implements LocalGroups {
     }
 
     private <T> CompletionStage<T> onShardOf(String group, BiFunction<GroupCalls, Integer, CompletionStage<T>> work) {
-        int shard = OffsetsTopic.partitionOf(group, shards());
+        int shard = CoordinatorTopic.partitionOf(group, shards());
         return router.call(shard, calls -> work.apply(calls, shard));
     }
 
@@ -114,7 +115,8 @@ public final class ClusterGroups implements LocalGroups {
     public CompletionStage<Standing> standing(String group, Collection<PartitionName> partitions) {
         return shards() == 0
                 ? CompletableFuture.completedFuture(Standing.NONE)
-                : queries.submit(OffsetsTopic.partitionOf(group, shards()), new Query(group, List.copyOf(partitions)));
+                : queries.submit(
+                        CoordinatorTopic.partitionOf(group, shards()), new Query(group, List.copyOf(partitions)));
     }
 
     private Collection<List<Integer>> shardsByLeader() {
@@ -145,7 +147,7 @@ public final class ClusterGroups implements LocalGroups {
     /** Not retried, because the decision would be outdated. */
     @Override
     public CompletionStage<Void> admit(String mirror, String group, boolean admitted) {
-        int shard = OffsetsTopic.partitionOf(group, shards());
+        int shard = CoordinatorTopic.partitionOf(group, shards());
         return router.callOnce(shard, calls -> calls.admit(shard, mirror, group, admitted));
     }
 
@@ -215,7 +217,7 @@ public final class ClusterGroups implements LocalGroups {
         return committed(topic, partition)
                 .thenCompose(groups -> Tasks.all(groups.entrySet().stream()
                         .filter(group -> group.getValue().endOffset() > toOffset)
-                        .map(group -> OffsetsTopic.partitionOf(group.getKey(), shards()))
+                        .map(group -> CoordinatorTopic.partitionOf(group.getKey(), shards()))
                         .distinct()
                         .map(shard -> router.call(
                                 shard, calls -> calls.rewind(shard, cluster.nodeId(), at, toOffset, leaderEpoch)))

@@ -14,6 +14,7 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.core.mirror.StoreKey;
 import io.kagami.broker.core.mirror.StoredKeys;
+import io.kagami.broker.core.mirror.StoredState;
 import io.kagami.broker.mirror.shard.ShardBatcher;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.mirror.shard.ShardRouter;
@@ -170,6 +171,10 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
 
     private static PartitionId idOf(MirrorPartition partition) {
         return new PartitionId(partition.topicId(), partition.partition());
+    }
+
+    public CompletableFuture<Optional<PartitionState>> readState(PartitionId id) {
+        return read(id).thenApply(rows -> Optional.ofNullable(rows.state()).map(StoredState::state));
     }
 
     /** From the shard's leader. */

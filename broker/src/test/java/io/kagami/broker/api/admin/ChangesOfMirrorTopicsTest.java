@@ -11,6 +11,7 @@ import io.kagami.broker.api.HostPort;
 import io.kagami.broker.api.coordinators.GroupApis;
 import io.kagami.broker.api.produce.ForwardedWrites;
 import io.kagami.broker.api.produce.ProduceHandler;
+import io.kagami.broker.api.transactions.TransactionalAppends;
 import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.cluster.Releases;
@@ -246,7 +247,7 @@ class ChangesOfMirrorTopicsTest {
                 ApiTable.PRODUCE,
                 new ProduceHandler(
                         partitions,
-                        groups.transactions(),
+                        new TransactionalAppends(groups.transactions()::within)::append,
                         new ForwardedWrites(partitions, (mirror, writes) -> {
                             throw new AssertionError("No topic is forwarded.");
                         }),

@@ -292,7 +292,7 @@ class FootprintTest {
             ClassicGroup classic = driver.shard.group(id);
             if (classic != null) {
                 bytes += Footprint.group(id) + 2L * classic.protocolType().length();
-                bytes += classic.members().stream().mapToLong(Footprint::member).sum();
+                bytes += classic.members().stream().mapToLong(Member::footprint).sum();
                 bytes += classic.pendingIds().stream()
                         .mapToLong(Footprint::pending)
                         .sum();

@@ -352,8 +352,8 @@ class GroupShardTest {
         assertThat(group.phase("s")).isEqualTo(GroupPhase.STABLE);
         assertThat(group.askSync("s", reply.memberId(), 1).assignment()).isEqualTo(ShardDriver.assignment(old));
         Member member = group.shard.group("s").member(reply.memberId());
-        assertThat(member.sessionTimeoutMs).isEqualTo(20_000);
-        assertThat(member.rebalanceTimeoutMs).isEqualTo(70_000);
+        assertThat(member.sessionTimeoutMs()).isEqualTo(20_000);
+        assertThat(member.rebalanceTimeoutMs()).isEqualTo(70_000);
         assertThat(group.shard.group("s").leader()).isEqualTo(reply.memberId());
     }
 

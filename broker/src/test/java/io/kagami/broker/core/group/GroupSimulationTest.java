@@ -75,7 +75,7 @@ class GroupSimulationTest {
     void theChecksOfThisTestSeeALostAnswer() {
         String id = driver.newId("a");
         driver.sendJoin(ShardDriver.join("a", id), 9);
-        driver.shard.group("a").member(id).joinToken = Member.NO_TOKEN;
+        ParkedJoins.forget(driver.shard.group("a").member(id));
         assertThat(parked()).isNotEqualTo(driver.open);
     }
 
@@ -168,7 +168,7 @@ class GroupSimulationTest {
         Set<Long> parked = new HashSet<>();
         for (String groupId : driver.shard.groupIds()) {
             for (Member member : driver.shard.group(groupId).members()) {
-                for (long token : new long[] {member.joinToken, member.syncToken}) {
+                for (long token : new long[] {member.joinToken(), member.syncToken()}) {
                     if (token != Member.NO_TOKEN) {
                         assertThat(parked.add(token)).isTrue();
                     }

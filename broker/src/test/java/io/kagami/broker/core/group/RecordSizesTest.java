@@ -24,8 +24,7 @@ class RecordSizesTest {
 
     private long joinClassic(int number) {
         JoinGroupRequestData request = ShardDriver.join("g", "").setGroupInstanceId(name(number));
-        GroupShard.Join join =
-                new GroupShard.Join(request, (short) 9, LONGEST, "/127.0.0.1", "suffix" + driver.open.size());
+        Join join = new Join(request, (short) 9, LONGEST, "/127.0.0.1", "suffix" + driver.open.size());
         return driver.send((shard, token, now) -> shard.onJoin(token, join, now));
     }
 

@@ -224,7 +224,7 @@ final class ShardDriver {
     long sendJoin(JoinGroupRequestData request, int version) {
         String suffix = "uuid" + ++lastSuffix;
         return send((s, token, now) ->
-                s.onJoin(token, new GroupShard.Join(request, (short) version, "client", "/127.0.0.1", suffix), now));
+                s.onJoin(token, new Join(request, (short) version, "client", "/127.0.0.1", suffix), now));
     }
 
     JoinGroupResponseData askJoin(JoinGroupRequestData request, int version) {
@@ -274,8 +274,7 @@ final class ShardDriver {
     }
 
     ConsumerGroupHeartbeatResponseData beat(ConsumerGroupHeartbeatRequestData request) {
-        GroupShard.Heartbeat beat =
-                new GroupShard.Heartbeat(request, (short) 1, "client", "/127.0.0.1", "made-" + ++lastSuffix, null);
+        Heartbeat beat = new Heartbeat(request, (short) 1, "client", "/127.0.0.1", "made-" + ++lastSuffix, null);
         Object reply = ask(Object.class, (s, token, now) -> s.onConsumerHeartbeat(token, beat, now));
         return reply instanceof RegexLookup lookup
                 ? ask(
@@ -375,12 +374,12 @@ final class ShardDriver {
                 .append(' ')
                 .append(m.instanceId())
                 .append(' ')
-                .append(m.sessionTimeoutMs)
+                .append(m.sessionTimeoutMs())
                 .append(' ')
-                .append(m.rebalanceTimeoutMs)
+                .append(m.rebalanceTimeoutMs())
                 .append(' ')
                 .append(java.util.Arrays.toString(m.metadata(group.protocol())))
-                .append(java.util.Arrays.toString(m.assignment)));
+                .append(java.util.Arrays.toString(m.assignment())));
         return text.toString();
     }
 }

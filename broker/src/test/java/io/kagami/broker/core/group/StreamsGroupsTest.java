@@ -11,7 +11,6 @@ import static org.assertj.core.api.Assertions.entry;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.broker.core.cluster.MirrorRecord.MirrorCreated;
-import io.kagami.broker.core.group.GroupShard.StreamsReply;
 import io.kagami.broker.core.shard.Allowance;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
 import java.util.Collections;

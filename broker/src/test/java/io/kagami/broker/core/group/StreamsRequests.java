@@ -3,7 +3,6 @@ package io.kagami.broker.core.group;
 import io.kagami.broker.core.cluster.ConfigRecord;
 import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
-import io.kagami.broker.core.group.GroupShard.StreamsReply;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;
@@ -75,7 +74,7 @@ final class StreamsRequests {
     }
 
     static StreamsReply send(ShardDriver driver, StreamsGroupHeartbeatRequestData request) {
-        GroupShard.StreamsHeartbeat beat = new GroupShard.StreamsHeartbeat(request, (short) 1, "client", "/127.0.0.1");
+        StreamsHeartbeat beat = new StreamsHeartbeat(request, (short) 1, "client", "/127.0.0.1");
         return driver.ask(StreamsReply.class, (shard, token, now) -> shard.onStreamsHeartbeat(token, beat, now));
     }
 }
