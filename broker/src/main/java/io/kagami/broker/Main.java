@@ -1,9 +1,9 @@
 package io.kagami.broker;
 
-import io.kagami.broker.adopt.AdoptionFailed;
 import io.kagami.broker.config.ConfigOverride;
-import io.kagami.broker.config.ImageConfig;
 import io.kagami.broker.config.TopicConfigs;
+import io.kagami.broker.config.image.ImageConfig;
+import io.kagami.broker.tools.adopt.AdoptionFailed;
 import io.kagami.log.StorageFault;
 import io.kagami.protocol.Transports;
 import io.kagami.raft.StoreFault;
@@ -30,9 +30,9 @@ import org.slf4j.LoggerFactory;
  * reason is in the log and, in one line, on standard error), 2 wrong usage.
  */
 public final class Main {
-    static final int OK = 0;
-    static final int FAILED = 1;
-    static final int USAGE = 2;
+    public static final int OK = 0;
+    public static final int FAILED = 1;
+    public static final int USAGE = 2;
 
     private static final String HELP = "usage: kagami server [--config] FILE [--override key=value]...";
 

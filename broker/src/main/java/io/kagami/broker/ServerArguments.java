@@ -1,6 +1,6 @@
 package io.kagami.broker;
 
-import io.kagami.broker.command.CommandSyntax;
+import io.kagami.broker.tools.command.CommandSyntax;
 import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;

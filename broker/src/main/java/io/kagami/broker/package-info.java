@@ -1,2 +1,2 @@
-/** Wires everything; the only package tree that knows all modules. */
+/** The released entry points: {@code Broker}, {@code BrokerConfig} and the server's main class. */
 package io.kagami.broker;

@@ -18,6 +18,7 @@ import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.kagami.it.support.Checkout;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -109,6 +110,32 @@ class LayeringTest {
             "io.kagami.protocol.ForwardedTopic",
             "io.kagami.protocol.MirrorMessages");
 
+    private static final String BROKER = "io.kagami.broker";
+
+    /** The broker's packages from top to bottom, each with its subpackages. The empty name is the root. Imports only go down. */
+    private static final List<String> BROKER_LAYERS = List.of(
+            "",
+            "server",
+            "tools",
+            "monitoring",
+            "admin",
+            "mirror",
+            "security",
+            "storage",
+            "transaction",
+            "group",
+            "partition",
+            "network",
+            "config",
+            "core",
+            "api",
+            "metadata",
+            "node");
+
+    /** The released config, its loader and its exception lie in the broker's root, but belong to the layer "config". */
+    private static final Set<String> RELEASED_CONFIG =
+            Set.of(BROKER + ".BrokerConfig", BROKER + ".BrokerConfigReader", BROKER + ".ConfigFault");
+
     private static final String RECORDS = "org.apache.kafka.common.record.internal..";
 
     /** Implements a port to the machine, or belongs to a part that the simulation does not run. */
@@ -120,8 +147,8 @@ class LayeringTest {
             "io.kagami.cli..*",
             "io.kagami.protocol.security..*",
             "io.kagami.mirror.credentials..*",
-            "io.kagami.broker.(adopt|auth|metrics|status)..*",
-            "io.kagami.broker.(Main|AddScramCommand|LoggingSetupLoop|ShutdownLoop)");
+            "io.kagami.broker.(tools.adopt|security.auth|monitoring)..*",
+            "io.kagami.broker.(Main|tools.AddScramCommand|LoggingSetupLoop|ShutdownLoop)");
 
     private static final String NOT_SIMULATED = String.join(
             "|",
@@ -239,7 +266,7 @@ class LayeringTest {
                 .that()
                 .resideInAPackage("io.kagami..core..")
                 .and()
-                .resideOutsideOfPackage("io.kagami.broker.core..")
+                .resideOutsideOfPackage("io.kagami.broker..core..")
                 .should()
                 .dependOnClassesThat(resideInAnyPackage("org.apache.kafka..")
                         .and(describe("is no topic id", c -> !c.getFullName().equals("org.apache.kafka.common.Uuid"))))
@@ -252,7 +279,7 @@ class LayeringTest {
         Set<String> flags = Set.of("desired", "permits", "forwarding");
         noClasses()
                 .that()
-                .resideOutsideOfPackages("io.kagami.mirror.core.role", "io.kagami.broker.core.cluster")
+                .resideOutsideOfPackages("io.kagami.mirror.core.role", "io.kagami.broker.metadata.core")
                 .and()
                 .haveNameNotMatching(".*[.](Permit|Forwarding)")
                 .should()
@@ -386,13 +413,12 @@ class LayeringTest {
                 .check(MAIN);
     }
 
-    /** The broker's root package holds its seams, which every package of the broker may use. */
     @Test
     void packagesHaveNoCycles() {
         slices().assignedFrom(new SliceAssignment() {
                     @Override
                     public SliceIdentifier getIdentifierOf(JavaClass c) {
-                        return c.getPackageName().equals("io.kagami.broker")
+                        return RELEASED_CONFIG.contains(outermost(c).getName())
                                         || PINNED_BY_RELEASE.contains(
                                                 outermost(c).getName())
                                 ? SliceIdentifier.ignore()
@@ -421,6 +447,43 @@ class LayeringTest {
                         .map(use -> use.getOriginClass().getSimpleName() + " -> "
                                 + use.getTargetClass().getSimpleName()))
                 .containsExactlyInAnyOrder("SecurityConfig -> BrokerConfig", "MirrorSecurityConfig -> BrokerConfig");
+    }
+
+    @Test
+    void brokerPackagesImportOnlyDownwards() {
+        List<JavaClass> broker = MAIN.stream().filter(c -> inside(c, BROKER)).toList();
+        assertThat(broker.stream().map(LayeringTest::brokerLayer)).hasSameElementsAs(BROKER_LAYERS);
+        assertThat(broker.stream()
+                        .flatMap(c -> c.getDirectDependenciesFromSelf().stream())
+                        .filter(use -> inside(use.getTargetClass(), BROKER))
+                        .filter(use -> BROKER_LAYERS.indexOf(brokerLayer(use.getTargetClass()))
+                                < BROKER_LAYERS.indexOf(brokerLayer(use.getOriginClass())))
+                        .map(use -> use.getDescription()))
+                .isEmpty();
+    }
+
+    @Test
+    void theBrokersReadmeMapsEveryPackageInThatOrder() {
+        Map<String, String> rows = new LinkedHashMap<>();
+        Checkout.read(Checkout.root().resolve("broker/README.md"))
+                .lines()
+                .filter(line -> line.startsWith("| `"))
+                .forEach(row -> rows.put(row.split("`", -1)[1].replace(BROKER, ""), row));
+        assertThat(rows.keySet()).containsExactlyElementsOf(BROKER_LAYERS);
+        assertThat(MAIN.stream()
+                        .map(JavaClass::getPackageName)
+                        .distinct()
+                        .filter(name -> name.startsWith(BROKER + ".")))
+                .allSatisfy(name -> {
+                    String[] path = name.substring(BROKER.length() + 1).split("\\.", -1);
+                    assertThat(rows.get(path[0])).as(name).contains(path[path.length - 1] + "`");
+                });
+    }
+
+    private static String brokerLayer(JavaClass c) {
+        return RELEASED_CONFIG.contains(outermost(c.getBaseComponentType()).getFullName())
+                ? "config"
+                : (c.getPackageName() + ".").substring(BROKER.length() + 1).split("\\.", -1)[0];
     }
 
     /** A total order also rules out cycles, including those through the root package. */
@@ -574,8 +637,10 @@ class LayeringTest {
         fields().that()
                 .areDeclaredInClassesThat(describe(
                         "are handlers",
-                        c -> c.isAssignableTo("io.kagami.broker.api.Handler")
-                                || (inside(c, "io.kagami.broker.api")
+                        c -> c.isAssignableTo("io.kagami.broker.network.api.Handler")
+                                || (c.getPackageName()
+                                                .matches(
+                                                        "io\\.kagami\\.broker\\.(admin|server\\.coordinators|.*\\.api\\b.*)")
                                         && c.getSimpleName().endsWith("Handler"))))
                 .should()
                 .beFinal()

@@ -1,2 +1,2 @@
-/** The handler contract and the types that handlers share. Each subpackage serves one family of Kafka requests. */
+/** Keeps its name because a released signature of {@code BrokerConfig} has it. */
 package io.kagami.broker.api;

@@ -1,12 +1,12 @@
 package io.kagami.broker.config;
 
 import io.kagami.broker.api.BrokerSetting;
-import io.kagami.broker.api.MetadataErrors;
-import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.ConfigEdits.Changes;
 import io.kagami.broker.config.ConfigEdits.Keys;
-import io.kagami.broker.core.cluster.ConfigRecord.BrokerConfigChanged;
-import io.kagami.broker.core.cluster.Refusal;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.MetadataErrors;
+import io.kagami.broker.metadata.core.ConfigRecord.BrokerConfigChanged;
+import io.kagami.broker.metadata.core.Refusal;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;

@@ -1,8 +1,8 @@
 package io.kagami.broker.config;
 
 import io.kagami.broker.api.BrokerSetting;
-import io.kagami.broker.cluster.Cluster;
-import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.core.ClusterImage;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

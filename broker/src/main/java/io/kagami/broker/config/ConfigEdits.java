@@ -1,6 +1,6 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.core.cluster.Refusal;
+import io.kagami.broker.metadata.core.Refusal;
 import io.kagami.protocol.PatternList;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -11,7 +11,7 @@ import io.kagami.protocol.config.ConfigText;
  * @param literal whether text that looks like a reference is part of the value
  */
 public record ConfigOverride(String key, String value, String origin, boolean literal) {
-    static final String COMMAND_LINE = "--override";
+    public static final String COMMAND_LINE = "--override";
 
     public ConfigOverride(String key, String value, String origin) {
         this(key, value, origin, false);

@@ -1,6 +1,6 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.core.cluster.Refusal;
+import io.kagami.broker.metadata.core.Refusal;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 import org.apache.kafka.common.protocol.Errors;

@@ -1,7 +1,7 @@
 package io.kagami.broker.config;
 
 import io.kagami.broker.ConfigFault;
-import io.kagami.broker.cluster.ClusterReader;
+import io.kagami.broker.metadata.ClusterReader;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -1,14 +1,14 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.api.MetadataErrors;
-import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.ConfigEdits.Changes;
-import io.kagami.broker.core.cluster.ConfigRecord.GroupConfigChanged;
-import io.kagami.broker.core.cluster.Refusal;
-import io.kagami.broker.core.cluster.StoredGroupConfigs;
 import io.kagami.broker.core.group.ConsumerLimits.Span;
 import io.kagami.broker.core.group.GroupKey;
 import io.kagami.broker.core.group.GroupSettings;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.MetadataErrors;
+import io.kagami.broker.metadata.core.ConfigRecord.GroupConfigChanged;
+import io.kagami.broker.metadata.core.Refusal;
+import io.kagami.broker.metadata.core.StoredGroupConfigs;
 import io.kagami.mirror.core.Feature;
 import java.util.ArrayList;
 import java.util.HashMap;

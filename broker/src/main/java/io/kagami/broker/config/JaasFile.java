@@ -171,7 +171,7 @@ public final class JaasFile {
     }
 
     /** The {@code sasl.jaas.config} of a mechanism's login module with these options. */
-    static String entry(String mechanism, Map<String, Object> options) {
+    public static String entry(String mechanism, Map<String, Object> options) {
         return JaasText.entry(MODULES.get(mechanism), options);
     }
 }

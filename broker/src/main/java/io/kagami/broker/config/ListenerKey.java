@@ -13,8 +13,8 @@ import org.apache.kafka.common.config.ConfigDef;
 
 /** The definition of a TLS or SASL config. Each can be set for all listeners, or with a prefix for one listener or one of its mechanisms. */
 public record ListenerKey(String key, String defaultValue, ValueRule rule, String doc) {
-    static final String INTER_BROKER_MECHANISM = "sasl.mechanism.inter.broker.protocol";
-    static final String CONTROLLER_MECHANISM = "sasl.mechanism.controller.protocol";
+    public static final String INTER_BROKER_MECHANISM = "sasl.mechanism.inter.broker.protocol";
+    public static final String CONTROLLER_MECHANISM = "sasl.mechanism.controller.protocol";
     static final String LOGIN_HANDLER = "sasl.login.callback.handler.class";
     static final String HOST_NAME_CHECK = "ssl.endpoint.identification.algorithm";
 

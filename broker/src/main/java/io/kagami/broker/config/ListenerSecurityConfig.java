@@ -25,14 +25,14 @@ public final class ListenerSecurityConfig {
     private final UnaryOperator<String> file;
 
     /** The function returns a key's value in the server file, or null. */
-    ListenerSecurityConfig(String name, SecurityProtocol protocol, UnaryOperator<String> file) {
+    public ListenerSecurityConfig(String name, SecurityProtocol protocol, UnaryOperator<String> file) {
         this.name = name;
         this.protocol = protocol;
         this.file = file;
     }
 
     /** The protocol of a listener according to listener.security.protocol.map, or else its own name. */
-    static Optional<SecurityProtocol> protocolOf(String listener, String protocolMap) {
+    public static Optional<SecurityProtocol> protocolOf(String listener, String protocolMap) {
         String mapped = ValueRule.split(protocolMap).stream()
                 .map(pair -> pair.split(":", 2))
                 .filter(pair -> pair.length == 2 && pair[0].strip().equalsIgnoreCase(listener))
@@ -54,7 +54,7 @@ public final class ListenerSecurityConfig {
     }
 
     /** The mechanism with which this node logs in to the same listener of a peer; empty without SASL. */
-    String peerMechanism(String key) {
+    public String peerMechanism(String key) {
         String wanted = value(null, key).toUpperCase(Locale.ROOT);
         return wanted.isEmpty() || !usesSasl()
                 ? mechanisms().stream().findFirst().orElse("")
@@ -203,7 +203,7 @@ public final class ListenerSecurityConfig {
     }
 
     /** Empty if the key has neither a value nor a default. */
-    String value(String mechanism, String key) {
+    public String value(String mechanism, String key) {
         if (key.equals(ServerTls.CLIENT_AUTH) && ignoresClientAuth()) {
             return "none";
         }

@@ -5,7 +5,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import io.kagami.broker.config.ConfigEdits.Changes;
 import io.kagami.broker.config.ConfigEdits.Keys;
-import io.kagami.broker.core.cluster.Refusal;
+import io.kagami.broker.metadata.core.Refusal;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;

@@ -76,7 +76,7 @@ public final class ServerFile {
     }
 
     /** The values before their review. The last override of a key wins. */
-    static PropertiesFile resolve(Path path, List<ConfigOverride> overrides) {
+    public static PropertiesFile resolve(Path path, List<ConfigOverride> overrides) {
         Map<String, String> values = new LinkedHashMap<>();
         Map<String, ConfigOverride> byKey = new HashMap<>();
         for (ConfigOverride override : overrides) {

@@ -1,6 +1,6 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.log.LogOptions;
 import io.kagami.mirror.core.config.ConfigRules;
 import io.kagami.mirror.core.config.RetentionRules;

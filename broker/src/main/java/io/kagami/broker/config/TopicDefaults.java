@@ -1,6 +1,6 @@
 package io.kagami.broker.config;
 
-import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.metadata.Cluster;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

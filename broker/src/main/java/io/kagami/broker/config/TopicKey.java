@@ -10,7 +10,7 @@ import static io.kagami.broker.config.ValueRule.longs;
 import static io.kagami.broker.config.ValueRule.oneOf;
 import static io.kagami.broker.config.ValueRule.throttledReplicas;
 
-import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.mirror.core.config.ConfigRules;
 import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.core.start.StartOffsets;

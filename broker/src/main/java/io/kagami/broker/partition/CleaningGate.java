@@ -1,7 +1,7 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.log.LogOptions;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.config.MirrorConfig;

@@ -1,6 +1,6 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.metadata.core.PartitionId;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,6 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.core.replication.Divergence;
+import io.kagami.broker.partition.core.Divergence;
 import io.kagami.log.Appended;
 import io.kagami.log.LogView;
 import io.kagami.log.LogView.EpochEnd;

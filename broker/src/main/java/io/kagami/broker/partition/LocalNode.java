@@ -1,7 +1,7 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.core.cluster.PartitionId;
-import io.kagami.broker.core.replication.Watermarks;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.partition.core.Watermarks;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;

@@ -1,12 +1,12 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.core.cluster.Mirroring;
-import io.kagami.broker.core.cluster.OwnTopics;
-import io.kagami.broker.core.cluster.PartitionId;
-import io.kagami.broker.core.cluster.PartitionImage;
-import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.core.cluster.Truncation;
-import io.kagami.broker.core.replication.Watermarks;
+import io.kagami.broker.metadata.core.Mirroring;
+import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.PartitionImage;
+import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.metadata.core.Truncation;
+import io.kagami.broker.partition.core.Watermarks;
 import io.kagami.log.Appended;
 import io.kagami.log.DamagedRange;
 import io.kagami.log.LogIntegrity;

@@ -1,8 +1,8 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.PartitionId;
-import io.kagami.broker.core.cluster.Uuids;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.Uuids;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogName;
 import io.kagami.log.PartitionLog;

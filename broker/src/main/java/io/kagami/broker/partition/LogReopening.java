@@ -1,10 +1,10 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.PartitionId;
-import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochRaised;
-import io.kagami.broker.core.cluster.Uuids;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.metadata.core.TopicRecord.LeaderEpochRaised;
+import io.kagami.broker.metadata.core.Uuids;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogName;

@@ -1,6 +1,6 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.StorageFault;

@@ -1,8 +1,8 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.core.cluster.PartitionImage;
-import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.core.cluster.Truncation;
+import io.kagami.broker.metadata.core.PartitionImage;
+import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.metadata.core.Truncation;
 import io.kagami.log.Appended;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.core.BatchHeader;

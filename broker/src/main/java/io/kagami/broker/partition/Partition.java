@@ -1,7 +1,7 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.core.cluster.Truncation;
-import io.kagami.broker.core.replication.Watermarks;
+import io.kagami.broker.metadata.core.Truncation;
+import io.kagami.broker.partition.core.Watermarks;
 import io.kagami.log.Appended;
 import io.kagami.log.LogView;
 import io.kagami.log.core.LastTransaction;

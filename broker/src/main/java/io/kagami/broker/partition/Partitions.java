@@ -1,8 +1,8 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.core.replication.FullDisks;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.partition.core.FullDisks;
 import io.kagami.log.SalvageFile;
 import java.nio.ByteBuffer;
 import java.util.Collection;

@@ -1,7 +1,7 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.core.cluster.Mirroring;
-import io.kagami.broker.core.cluster.Mirroring.Pending;
+import io.kagami.broker.metadata.core.Mirroring;
+import io.kagami.broker.metadata.core.Mirroring.Pending;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -1,7 +1,7 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.core.cluster.Truncation;
-import io.kagami.broker.core.replication.Truncations;
+import io.kagami.broker.metadata.core.Truncation;
+import io.kagami.broker.partition.core.Truncations;
 import io.kagami.log.DamagedRange;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogDirectory.Disposal;

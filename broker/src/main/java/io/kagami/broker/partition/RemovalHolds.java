@@ -1,7 +1,7 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.LogUpkeep.Phases;
 import io.kagami.log.core.Hold;
 import io.kagami.mirror.core.Phase;

@@ -1,6 +1,6 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.log.DamagedRange;
 import io.kagami.log.LogIntegrity;
 import java.util.Optional;

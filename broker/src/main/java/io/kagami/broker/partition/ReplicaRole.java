@@ -1,15 +1,15 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.core.cluster.Brokers;
-import io.kagami.broker.core.cluster.PartitionId;
-import io.kagami.broker.core.cluster.PartitionImage;
-import io.kagami.broker.core.cluster.ReplicationChange.Failure;
-import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
-import io.kagami.broker.core.replication.CompactionGuard;
-import io.kagami.broker.core.replication.FollowerFetch;
-import io.kagami.broker.core.replication.ReadLease;
-import io.kagami.broker.core.replication.ReplicaState;
-import io.kagami.broker.core.replication.Watermarks;
+import io.kagami.broker.metadata.core.Brokers;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.PartitionImage;
+import io.kagami.broker.metadata.core.ReplicationChange.Failure;
+import io.kagami.broker.metadata.core.ReplicationChange.IsrChange;
+import io.kagami.broker.partition.core.CompactionGuard;
+import io.kagami.broker.partition.core.FollowerFetch;
+import io.kagami.broker.partition.core.ReadLease;
+import io.kagami.broker.partition.core.ReplicaState;
+import io.kagami.broker.partition.core.Watermarks;
 import io.kagami.log.LogView;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,7 +1,7 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.core.cluster.OwnTopics;
-import io.kagami.broker.core.replication.FullDisks;
+import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.broker.partition.core.FullDisks;
 import io.kagami.log.Appended;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.core.BatchHeader;

@@ -2,13 +2,13 @@ package io.kagami.broker.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.cluster.Placement;
-import io.kagami.broker.cluster.RaftCluster;
-import io.kagami.broker.core.cluster.ClusterRecord;
-import io.kagami.broker.core.cluster.MirrorRecord.DesiredSet;
-import io.kagami.broker.core.cluster.MirrorRecord.MirrorCreated;
-import io.kagami.broker.core.cluster.Registration;
-import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
+import io.kagami.broker.metadata.Placement;
+import io.kagami.broker.metadata.RaftCluster;
+import io.kagami.broker.metadata.core.ClusterRecord;
+import io.kagami.broker.metadata.core.MirrorRecord.DesiredSet;
+import io.kagami.broker.metadata.core.MirrorRecord.MirrorCreated;
+import io.kagami.broker.metadata.core.Registration;
+import io.kagami.broker.metadata.core.ReplicationChange.BrokerRegistered;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.cut.CutHold;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.kagami.broker.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.TestCluster;
-import io.kagami.broker.core.cluster.TopicRecord.TopicCreated;
+import io.kagami.broker.metadata.core.TestCluster;
+import io.kagami.broker.metadata.core.TopicRecord.TopicCreated;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogOptions;

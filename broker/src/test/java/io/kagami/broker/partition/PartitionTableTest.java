@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.broker.config.TopicConfigs;
-import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochRaised;
-import io.kagami.broker.core.cluster.TopicsOnlyImage;
+import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.metadata.core.TopicRecord.LeaderEpochRaised;
+import io.kagami.broker.metadata.core.TopicsOnlyImage;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.log.Appended;
 import io.kagami.log.FileLogDirectory;

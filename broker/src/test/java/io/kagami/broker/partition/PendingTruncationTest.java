@@ -2,9 +2,9 @@ package io.kagami.broker.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.Mirroring.Pending;
-import io.kagami.broker.core.cluster.PartitionId;
-import io.kagami.broker.core.cluster.Truncation;
+import io.kagami.broker.metadata.core.Mirroring.Pending;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.Truncation;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;

@@ -3,7 +3,7 @@ package io.kagami.broker.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.PartitionTableTest.Image;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;

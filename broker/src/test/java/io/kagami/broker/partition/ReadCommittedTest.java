@@ -3,12 +3,12 @@ package io.kagami.broker.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.broker.api.fetch.FetchHandler;
-import io.kagami.broker.api.fetch.OffsetsHandler;
-import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.net.Session;
+import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.network.Session;
 import io.kagami.broker.partition.PartitionTableTest.Image;
-import io.kagami.broker.replication.ReplicationThrottle;
+import io.kagami.broker.partition.api.fetch.FetchHandler;
+import io.kagami.broker.partition.api.fetch.OffsetsHandler;
+import io.kagami.broker.partition.replication.ReplicationThrottle;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogOptions;

@@ -1,15 +1,15 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.api.HostPort;
-import io.kagami.broker.api.coordinators.GroupOptions;
-import io.kagami.broker.api.coordinators.TxnOptions;
-import io.kagami.broker.coordinator.OffsetsTopic;
-import io.kagami.broker.coordinator.TxnTopic;
 import io.kagami.broker.core.group.ConsumerLimits;
-import io.kagami.broker.core.group.GroupLimits;
-import io.kagami.broker.core.txn.TxnLimits;
-import io.kagami.broker.heap.HeapPlan;
-import io.kagami.broker.time.Clocks;
+import io.kagami.broker.group.OffsetsTopic;
+import io.kagami.broker.group.core.classic.GroupLimits;
+import io.kagami.broker.network.api.HostPort;
+import io.kagami.broker.node.Clocks;
+import io.kagami.broker.node.HeapPlan;
+import io.kagami.broker.server.coordinators.GroupOptions;
+import io.kagami.broker.server.coordinators.TxnOptions;
+import io.kagami.broker.transaction.TxnTopic;
+import io.kagami.broker.transaction.core.TxnLimits;
 import io.kagami.protocol.platform.Platform;
 import java.time.InstantSource;
 import java.util.Map;

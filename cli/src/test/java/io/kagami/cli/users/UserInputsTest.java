@@ -1,5 +1,8 @@
 package io.kagami.cli.users;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.kagami.cli.ShellRun;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.wire.Refused;
@@ -9,8 +12,8 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.security.ScramCredentials;
-import io.kagami.protocol.security.SourceUsers.Extent;
 import io.kagami.protocol.security.SourceUsers;
+import io.kagami.protocol.security.SourceUsers.Extent;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.io.IOException;
@@ -29,8 +32,6 @@ import org.apache.kafka.common.security.scram.internals.ScramCredentialUtils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 class UserInputsTest {
     private static final String SHA_256 = "SCRAM-SHA-256";

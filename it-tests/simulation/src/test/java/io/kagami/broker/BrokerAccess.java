@@ -1,13 +1,14 @@
 package io.kagami.broker;
 
-import io.kagami.broker.check.NodeFinding;
-import io.kagami.broker.cluster.RaftCluster;
-import io.kagami.broker.core.cluster.PartitionId;
-import io.kagami.broker.core.cluster.PartitionImage;
-import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
-import io.kagami.broker.core.replication.ReplicaState;
+import io.kagami.broker.metadata.RaftCluster;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.PartitionImage;
+import io.kagami.broker.metadata.core.ReplicationChange.IsrChange;
+import io.kagami.broker.network.check.NodeFinding;
 import io.kagami.broker.partition.PartitionTable;
-import io.kagami.broker.repair.Repairs;
+import io.kagami.broker.partition.core.ReplicaState;
+import io.kagami.broker.server.NodeHealth;
+import io.kagami.broker.storage.repair.Repairs;
 import io.kagami.log.disk.Disk;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.ports.SyncedOffsets;

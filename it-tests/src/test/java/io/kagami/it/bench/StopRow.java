@@ -1,8 +1,8 @@
 package io.kagami.it.bench;
 
-import io.kagami.broker.cluster.ClusterReader;
-import io.kagami.broker.core.cluster.ClusterState;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.ClusterReader;
+import io.kagami.broker.metadata.core.ClusterState;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.Reply;

@@ -123,10 +123,10 @@ class SuggestedCommandsTest {
     @ParameterizedTest
     @CsvSource({
         "server, ServerArguments",
-        "storage adopt, adopt/AdoptArguments",
-        "storage add-scram, AddScramCommand",
-        "storage free, disk/FreeSpaceCommand",
-        "storage recover, recover/RecoverCommand"
+        "storage adopt, tools/adopt/AdoptArguments",
+        "storage add-scram, tools/AddScramCommand",
+        "storage free, tools/FreeSpaceCommand",
+        "storage recover, tools/recover/RecoverCommand"
     })
     void theBrokerDeclaresEachOptionThatTheModelHasForIt(String path, String parser) {
         CommandLine command = PARSER.root();

@@ -3,8 +3,8 @@ package io.kagami.it.failover;
 import static io.kagami.it.support.KagamiCluster.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.mirror.StoreKey;
-import io.kagami.broker.core.mirror.StoreRecords;
+import io.kagami.broker.mirror.core.StoreKey;
+import io.kagami.broker.mirror.core.StoreRecords;
 import io.kagami.it.support.Announce;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;

@@ -2,7 +2,7 @@ package io.kagami.it.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.metrics.MetricCatalogue;
+import io.kagami.broker.monitoring.metrics.MetricCatalogue;
 import io.kagami.it.docs.GeneratedPage;
 import io.kagami.it.support.Checkout;
 import java.io.IOException;
@@ -32,7 +32,7 @@ class MonitoringFilesTest {
     /** The page keeps its order and labels. A new metric follows the one that precedes it in the catalogue. */
     @Test
     void theMetricsPageIsCurrent() throws IOException {
-        String catalogue = read("broker/src/main/resources/io/kagami/broker/metrics/metric-help.properties");
+        String catalogue = read("broker/src/main/resources/io/kagami/broker/monitoring/metrics/metric-help.properties");
         Properties help = new Properties();
         help.load(new StringReader(catalogue));
         GeneratedPage.assertCurrent("docs/reference/metrics.md", page -> {

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.BrokerConfigReader;
-import io.kagami.broker.certificate.ListenerCertificates;
-import io.kagami.broker.certificate.MirrorCertificates;
-import io.kagami.broker.check.NodeFinding;
+import io.kagami.broker.network.check.NodeFinding;
+import io.kagami.broker.security.certificate.ListenerCertificates;
+import io.kagami.broker.security.certificate.MirrorCertificates;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.security.CertificateAuthority;
 import io.kagami.it.support.security.KeyMaterial;

@@ -2,7 +2,7 @@ package io.kagami.it.support;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.metrics.MetricCatalogue;
+import io.kagami.broker.monitoring.metrics.MetricCatalogue;
 import java.util.List;
 import java.util.Optional;
 

@@ -79,20 +79,20 @@ public record ConsumerLimits(
         this(session, heartbeat, assignmentInterval, membersMax, assignors, migration, GroupSettings.DEFAULT);
     }
 
-    int sessionMs(Map<String, String> own) {
+    public int sessionMs(Map<String, String> own) {
         return session.of(own.get(SESSION));
     }
 
-    int heartbeatMs(Map<String, String> own) {
+    public int heartbeatMs(Map<String, String> own) {
         return heartbeat.of(own.get(HEARTBEAT));
     }
 
-    int assignmentIntervalMs(Map<String, String> own) {
+    public int assignmentIntervalMs(Map<String, String> own) {
         return assignmentInterval.of(own.get(ASSIGNMENT_INTERVAL));
     }
 
     /** Null when it is none of those allowed. */
-    Assignor assignor(String name) {
+    public Assignor assignor(String name) {
         return assignors.stream()
                 .filter(assignor -> assignor.kafkaName().equals(name))
                 .findFirst()

@@ -38,7 +38,7 @@ public record GroupSettings(Map<String, String> broker) {
         return span(key).of(overrides.get(key.key()));
     }
 
-    List<String> list(GroupKey key, Map<String, String> overrides) {
+    public List<String> list(GroupKey key, Map<String, String> overrides) {
         String value = value(key, overrides);
         return value.isEmpty() ? List.of() : List.of(value.split(","));
     }

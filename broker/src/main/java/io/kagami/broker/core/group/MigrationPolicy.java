@@ -19,11 +19,11 @@ public enum MigrationPolicy {
         this.toClassic = toClassic;
     }
 
-    boolean toConsumer() {
+    public boolean toConsumer() {
         return toConsumer;
     }
 
-    boolean toClassic() {
+    public boolean toClassic() {
         return toClassic;
     }
 

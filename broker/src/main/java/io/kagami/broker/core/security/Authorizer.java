@@ -6,8 +6,8 @@ import static io.kagami.protocol.acl.AclResource.TOPIC;
 import static org.apache.kafka.common.acl.AclOperation.CLUSTER_ACTION;
 import static org.apache.kafka.common.acl.AclOperation.WRITE;
 
-import io.kagami.broker.core.cluster.AclTable;
-import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.metadata.core.AclTable;
+import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclDecision;
 import io.kagami.protocol.acl.AclResource;

@@ -1,6 +1,6 @@
 package io.kagami.broker.mirror.ledger;
 
-import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.metadata.Cluster;
 import io.kagami.protocol.Causes;
 import java.time.InstantSource;
 import java.util.concurrent.atomic.AtomicBoolean;

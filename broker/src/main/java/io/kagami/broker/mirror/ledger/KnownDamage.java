@@ -1,11 +1,11 @@
 package io.kagami.broker.mirror.ledger;
 
-import io.kagami.broker.check.NodeCheck;
-import io.kagami.broker.cluster.Cluster;
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.OwnTopics;
-import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.repair.Repairs;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.network.check.NodeCheck;
+import io.kagami.broker.storage.repair.Repairs;
 import io.kagami.log.DamagedRange;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.align.LedgerEntry;

@@ -1,14 +1,14 @@
 package io.kagami.broker.mirror.ledger;
 
-import static io.kagami.broker.core.mirror.LedgerIds.hash;
+import static io.kagami.broker.mirror.core.LedgerIds.hash;
 
-import io.kagami.broker.cluster.Cluster;
-import io.kagami.broker.cluster.InternalTopic;
-import io.kagami.broker.core.cluster.Incidents;
-import io.kagami.broker.core.cluster.PartitionId;
-import io.kagami.broker.core.mirror.IncidentEntries;
-import io.kagami.broker.core.mirror.LedgerJson;
-import io.kagami.broker.core.mirror.StoreRow;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.InternalTopic;
+import io.kagami.broker.metadata.core.Incidents;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.mirror.core.IncidentEntries;
+import io.kagami.broker.mirror.core.LedgerJson;
+import io.kagami.broker.mirror.core.StoreRow;
 import io.kagami.broker.mirror.ledger.Acknowledgements.Acknowledgement;
 import io.kagami.broker.mirror.ledger.Acknowledgements.Subject;
 import io.kagami.broker.mirror.ledger.LedgerCalls.Counts;

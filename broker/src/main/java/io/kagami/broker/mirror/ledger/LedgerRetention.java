@@ -1,6 +1,6 @@
 package io.kagami.broker.mirror.ledger;
 
-import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.partition.CheckedBatches;
 import io.kagami.broker.partition.Partition;
 import io.kagami.log.LogView;

@@ -1,15 +1,15 @@
 package io.kagami.broker.mirror.ledger;
 
-import io.kagami.broker.check.NodeCheck;
-import io.kagami.broker.cluster.Cluster;
-import io.kagami.broker.cluster.InternalTopic;
-import io.kagami.broker.core.mirror.IncidentEntries;
-import io.kagami.broker.core.mirror.LedgerIds;
-import io.kagami.broker.core.mirror.LedgerJson;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.InternalTopic;
+import io.kagami.broker.mirror.core.IncidentEntries;
+import io.kagami.broker.mirror.core.LedgerIds;
+import io.kagami.broker.mirror.core.LedgerJson;
 import io.kagami.broker.mirror.ledger.LedgerCalls.Counts;
 import io.kagami.broker.mirror.ledger.LedgerCalls.Page;
 import io.kagami.broker.mirror.shard.ShardContext;
-import io.kagami.broker.mirror.shard.ShardRouter;
+import io.kagami.broker.network.check.NodeCheck;
+import io.kagami.broker.partition.shard.ShardRouter;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.stop.Receipt;

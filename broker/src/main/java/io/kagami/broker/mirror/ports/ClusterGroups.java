@@ -1,14 +1,14 @@
 package io.kagami.broker.mirror.ports;
 
-import io.kagami.broker.cluster.Cluster;
-import io.kagami.broker.coordinator.CoordinatorGroups;
-import io.kagami.broker.coordinator.CoordinatorTopic;
-import io.kagami.broker.coordinator.OffsetsTopic;
-import io.kagami.broker.coordinator.SharedCall;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.group.CoordinatorGroups;
+import io.kagami.broker.group.OffsetsTopic;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.SharedCall;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.mirror.shard.ShardBatcher;
-import io.kagami.broker.mirror.shard.ShardRouter;
-import io.kagami.broker.rpc.NodeCalls;
+import io.kagami.broker.network.rpc.NodeCalls;
+import io.kagami.broker.partition.shard.CoordinatorTopic;
+import io.kagami.broker.partition.shard.ShardRouter;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.GroupPosition;

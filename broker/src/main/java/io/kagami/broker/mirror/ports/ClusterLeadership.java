@@ -1,11 +1,11 @@
 package io.kagami.broker.mirror.ports;
 
-import io.kagami.broker.cluster.Cluster;
-import io.kagami.broker.coordinator.CurrentImage;
-import io.kagami.broker.core.cluster.BrokerImage;
-import io.kagami.broker.core.cluster.Leaderless;
-import io.kagami.broker.core.cluster.PartitionId;
-import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.CurrentImage;
+import io.kagami.broker.metadata.core.BrokerImage;
+import io.kagami.broker.metadata.core.Leaderless;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.MirrorPartition;
 import java.util.Collection;

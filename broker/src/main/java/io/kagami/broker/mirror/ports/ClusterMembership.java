@@ -1,6 +1,6 @@
 package io.kagami.broker.mirror.ports;
 
-import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.metadata.Cluster;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import java.util.OptionalInt;
 

@@ -1,17 +1,17 @@
 package io.kagami.broker.mirror.ports;
 
-import io.kagami.broker.cluster.Cluster;
-import io.kagami.broker.coordinator.SharedCall;
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.ClusterState;
-import io.kagami.broker.core.cluster.PartitionId;
-import io.kagami.broker.core.cluster.PushRecord;
-import io.kagami.broker.core.cluster.TopicChange;
-import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.core.replication.Watermarks;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.SharedCall;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.ClusterState;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.PushRecord;
+import io.kagami.broker.metadata.core.TopicChange;
+import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
-import io.kagami.broker.rpc.NodeCalls;
+import io.kagami.broker.partition.core.Watermarks;
 import io.kagami.log.LogView;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.push.Push;

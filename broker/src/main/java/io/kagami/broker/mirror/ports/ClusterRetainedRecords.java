@@ -1,13 +1,13 @@
 package io.kagami.broker.mirror.ports;
 
-import io.kagami.broker.cluster.Cluster;
-import io.kagami.broker.coordinator.SharedCall;
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.PartitionId;
-import io.kagami.broker.core.cluster.PartitionImage;
-import io.kagami.broker.core.cluster.PushRecord;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.SharedCall;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.PartitionImage;
+import io.kagami.broker.metadata.core.PushRecord;
 import io.kagami.broker.mirror.retain.RetainCalls;
-import io.kagami.broker.rpc.NodeCalls;
+import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.mirror.core.align.CopyBack;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;

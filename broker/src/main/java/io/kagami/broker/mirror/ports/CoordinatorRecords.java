@@ -1,12 +1,12 @@
 package io.kagami.broker.mirror.ports;
 
-import io.kagami.broker.core.group.ConsumerGroupRecord.Step;
-import io.kagami.broker.core.group.GroupRecord;
-import io.kagami.broker.core.group.GroupRecords;
-import io.kagami.broker.core.txn.Txn;
-import io.kagami.broker.core.txn.TxnPhase;
-import io.kagami.broker.core.txn.TxnRecord;
-import io.kagami.broker.core.txn.TxnRecords;
+import io.kagami.broker.group.core.record.ConsumerGroupRecord.Step;
+import io.kagami.broker.group.core.record.GroupRecord;
+import io.kagami.broker.group.core.record.GroupRecords;
+import io.kagami.broker.transaction.core.Txn;
+import io.kagami.broker.transaction.core.TxnPhase;
+import io.kagami.broker.transaction.core.TxnRecord;
+import io.kagami.broker.transaction.core.TxnRecords;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.ports.InternalRecords;

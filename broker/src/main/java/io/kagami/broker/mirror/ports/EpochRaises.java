@@ -1,11 +1,11 @@
 package io.kagami.broker.mirror.ports;
 
-import io.kagami.broker.cluster.Cluster;
-import io.kagami.broker.coordinator.SharedCall;
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.PartitionId;
-import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochRaised;
-import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochsRaised;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.SharedCall;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.TopicRecord.LeaderEpochRaised;
+import io.kagami.broker.metadata.core.TopicRecord.LeaderEpochsRaised;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

@@ -1,12 +1,12 @@
 package io.kagami.broker.mirror.ports;
 
-import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.GroupConfigs;
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.ConfigRecord.GroupConfigChanged;
-import io.kagami.broker.core.cluster.Refusal;
-import io.kagami.broker.core.cluster.StoredGroupConfigs;
 import io.kagami.broker.core.group.GroupKey;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.ConfigRecord.GroupConfigChanged;
+import io.kagami.broker.metadata.core.Refusal;
+import io.kagami.broker.metadata.core.StoredGroupConfigs;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroupConfigs;

@@ -1,11 +1,11 @@
 package io.kagami.broker.mirror.ports;
 
-import io.kagami.broker.cluster.Cluster;
-import io.kagami.broker.core.cluster.PartitionId;
-import io.kagami.broker.core.replication.Watermarks;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.broker.partition.core.Watermarks;
 import io.kagami.log.LogReader;
 import io.kagami.log.LogView;
 import io.kagami.log.LogView.EpochEnd;

@@ -1,13 +1,13 @@
 package io.kagami.broker.mirror.ports;
 
-import io.kagami.broker.audit.AuditLog;
-import io.kagami.broker.audit.SecurityWriter;
-import io.kagami.broker.core.cluster.AclTable;
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.OwnTopics;
-import io.kagami.broker.core.cluster.SecurityChange.AclsChanged;
-import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.security.Authorizer;
+import io.kagami.broker.metadata.core.AclTable;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.broker.metadata.core.SecurityChange.AclsChanged;
+import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.security.audit.AuditLog;
+import io.kagami.broker.security.audit.SecurityWriter;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.acl.AclPlan;
 import io.kagami.mirror.core.acl.DestinationAcls;

@@ -1,8 +1,8 @@
 package io.kagami.broker.mirror.ports;
 
-import io.kagami.broker.cluster.Cluster;
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.MirrorRecord.OperationStored;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.MirrorRecord.OperationStored;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.ports.LocalOperations;

@@ -1,12 +1,12 @@
 package io.kagami.broker.mirror.ports;
 
-import io.kagami.broker.audit.AuditLog;
-import io.kagami.broker.audit.SecurityWriter;
-import io.kagami.broker.core.cluster.QuotaEntity;
-import io.kagami.broker.core.cluster.SecurityChange.QuotasChanged;
-import io.kagami.broker.core.cluster.SecurityChange.QuotasSynced;
-import io.kagami.broker.core.cluster.SecurityState;
-import io.kagami.broker.core.security.QuotaType;
+import io.kagami.broker.metadata.core.QuotaEntity;
+import io.kagami.broker.metadata.core.SecurityChange.QuotasChanged;
+import io.kagami.broker.metadata.core.SecurityChange.QuotasSynced;
+import io.kagami.broker.metadata.core.SecurityState;
+import io.kagami.broker.security.audit.AuditLog;
+import io.kagami.broker.security.audit.SecurityWriter;
+import io.kagami.broker.security.core.QuotaType;
 import io.kagami.mirror.ports.LocalQuotas;
 import io.kagami.protocol.client.admin.ClientQuota;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.kagami.broker.mirror.ports;
 
-import io.kagami.broker.coordinator.SharedCall;
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.ReplicationChange;
+import io.kagami.broker.metadata.SharedCall;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.ReplicationChange;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;

@@ -1,9 +1,9 @@
 package io.kagami.broker.mirror.ports;
 
-import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.TopicConfigs;
-import io.kagami.broker.core.cluster.ConfigRecord.TopicConfigChanged;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.core.ConfigRecord.TopicConfigChanged;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.CleaningGate;
 import io.kagami.log.LogOptions;
 import io.kagami.mirror.core.cut.CutHold;

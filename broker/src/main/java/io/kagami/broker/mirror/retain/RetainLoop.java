@@ -2,10 +2,10 @@ package io.kagami.broker.mirror.retain;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.Mirroring;
-import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.core.cluster.Uuids;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.Mirroring;
+import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.metadata.core.Uuids;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.partition.Partition;
 import io.kagami.log.RetainedSegments;

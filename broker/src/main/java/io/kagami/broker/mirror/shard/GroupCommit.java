@@ -1,6 +1,6 @@
 package io.kagami.broker.mirror.shard;
 
-import io.kagami.broker.core.mirror.StoreRow;
+import io.kagami.broker.mirror.core.StoreRow;
 import io.kagami.log.StaleViewException;
 import io.kagami.protocol.Causes;
 import java.util.ArrayDeque;

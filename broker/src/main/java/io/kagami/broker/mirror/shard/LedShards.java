@@ -1,6 +1,6 @@
 package io.kagami.broker.mirror.shard;
 
-import io.kagami.broker.cluster.InternalTopic;
+import io.kagami.broker.metadata.InternalTopic;
 import io.kagami.broker.partition.Partition;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;

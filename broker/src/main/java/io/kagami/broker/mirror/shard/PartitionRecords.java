@@ -1,6 +1,6 @@
 package io.kagami.broker.mirror.shard;
 
-import io.kagami.broker.core.mirror.StoreRow;
+import io.kagami.broker.mirror.core.StoreRow;
 import io.kagami.broker.partition.Partition;
 import io.kagami.log.LogView;
 import io.kagami.protocol.records.BatchBuilder;

@@ -1,6 +1,6 @@
 package io.kagami.broker.mirror.shard;
 
-import io.kagami.broker.core.mirror.StoreRow;
+import io.kagami.broker.mirror.core.StoreRow;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;

@@ -1,8 +1,8 @@
 package io.kagami.broker.mirror.shard;
 
-import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.broker.partition.Partitions;
-import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.protocol.platform.Tasks;
 import java.time.InstantSource;
 import java.util.concurrent.Executor;

@@ -1,8 +1,8 @@
 package io.kagami.broker.mirror.state;
 
-import io.kagami.broker.core.cluster.PartitionId;
-import io.kagami.broker.core.mirror.StoreKey;
-import io.kagami.broker.core.mirror.StoredState;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.mirror.core.StoreKey;
+import io.kagami.broker.mirror.core.StoredState;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;

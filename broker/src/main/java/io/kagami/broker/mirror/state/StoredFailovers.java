@@ -1,7 +1,7 @@
 package io.kagami.broker.mirror.state;
 
-import io.kagami.broker.cluster.Cluster;
-import io.kagami.broker.core.mirror.StoreKey;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.mirror.core.StoreKey;
 import io.kagami.mirror.ports.FailoverStore;
 import java.nio.ByteBuffer;
 import java.util.Map;

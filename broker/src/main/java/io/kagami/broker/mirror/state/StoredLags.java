@@ -1,10 +1,10 @@
 package io.kagami.broker.mirror.state;
 
-import io.kagami.broker.cluster.Cluster;
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.mirror.StateTable;
-import io.kagami.broker.core.mirror.StoreKey;
-import io.kagami.broker.core.mirror.StoredKeys;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.mirror.core.StateTable;
+import io.kagami.broker.mirror.core.StoreKey;
+import io.kagami.broker.mirror.core.StoredKeys;
 import io.kagami.log.disk.Checkpoint;
 import io.kagami.mirror.core.lag.LagClock;
 import io.kagami.mirror.core.lag.LagSample;

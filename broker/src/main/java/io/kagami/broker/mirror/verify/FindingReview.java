@@ -1,7 +1,7 @@
 package io.kagami.broker.mirror.verify;
 
-import io.kagami.broker.cluster.Cluster;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.mirror.ledger.LedgerStore;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.mirror.Texts;

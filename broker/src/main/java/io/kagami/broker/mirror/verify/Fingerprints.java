@@ -1,7 +1,7 @@
 package io.kagami.broker.mirror.verify;
 
-import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.rpc.NodeCalls;
+import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.log.AbortedTxn;
 import io.kagami.log.core.BatchWalker;
 import io.kagami.protocol.platform.Tasks;

@@ -1,14 +1,14 @@
 package io.kagami.broker.mirror.verify;
 
-import io.kagami.broker.cluster.Cluster;
-import io.kagami.broker.core.cluster.PartitionImage;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.core.PartitionImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.mirror.verify.LocalReplicas.Lease;
 import io.kagami.broker.mirror.verify.ReplicaLogs.Batches;
 import io.kagami.broker.mirror.verify.ReplicaLogs.Digest;
 import io.kagami.broker.mirror.verify.ReplicaLogs.Range;
+import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.broker.partition.Partitions;
-import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.mirror.core.verify.BatchComparison;
 import io.kagami.mirror.core.verify.BatchComparison.Chunk;
 import io.kagami.mirror.core.verify.BatchComparison.Difference;

@@ -6,8 +6,9 @@ import static org.apache.kafka.common.acl.AclOperation.ALTER;
 import static org.apache.kafka.common.acl.AclOperation.READ;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.AclTable;
-import io.kagami.broker.core.cluster.SecurityChange.AclsChanged;
+import io.kagami.broker.metadata.core.AclTable;
+import io.kagami.broker.metadata.core.SecurityChange.AclsChanged;
+import io.kagami.broker.security.core.AclBatches;
 import io.kagami.protocol.acl.Acl;
 import java.util.HashSet;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.kagami.broker.mirror.ports;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.SecurityChange.AclsChanged;
 import io.kagami.broker.core.security.Authorizer;
+import io.kagami.broker.metadata.core.SecurityChange.AclsChanged;
 import io.kagami.broker.mirror.ports.AclHistory.Mirror;
 import io.kagami.broker.mirror.ports.AclHistory.Source;
 import io.kagami.protocol.acl.Acl;

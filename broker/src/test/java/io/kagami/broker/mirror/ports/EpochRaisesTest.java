@@ -2,12 +2,12 @@ package io.kagami.broker.mirror.ports;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.cluster.Cluster;
-import io.kagami.broker.cluster.Placement;
-import io.kagami.broker.cluster.RaftCluster;
-import io.kagami.broker.core.cluster.ClusterRecord;
-import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochRaised;
-import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochsRaised;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.Placement;
+import io.kagami.broker.metadata.RaftCluster;
+import io.kagami.broker.metadata.core.ClusterRecord;
+import io.kagami.broker.metadata.core.TopicRecord.LeaderEpochRaised;
+import io.kagami.broker.metadata.core.TopicRecord.LeaderEpochsRaised;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,12 +3,12 @@ package io.kagami.broker.mirror.ports;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.broker.cluster.Placement;
-import io.kagami.broker.cluster.RaftCluster;
-import io.kagami.broker.core.cluster.MirrorRecord.DesiredSet;
-import io.kagami.broker.core.cluster.MirrorRecord.MirrorCreated;
-import io.kagami.broker.core.cluster.MirrorRecord.TopicAdopted;
-import io.kagami.broker.core.cluster.TopicRecord.TopicDeleted;
+import io.kagami.broker.metadata.Placement;
+import io.kagami.broker.metadata.RaftCluster;
+import io.kagami.broker.metadata.core.MirrorRecord.DesiredSet;
+import io.kagami.broker.metadata.core.MirrorRecord.MirrorCreated;
+import io.kagami.broker.metadata.core.MirrorRecord.TopicAdopted;
+import io.kagami.broker.metadata.core.TopicRecord.TopicDeleted;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;

@@ -12,8 +12,8 @@ import static org.apache.kafka.common.acl.AclOperation.READ;
 import static org.apache.kafka.common.acl.AclOperation.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.SecurityChange.AclsChanged;
 import io.kagami.broker.core.security.Authorizer;
+import io.kagami.broker.metadata.core.SecurityChange.AclsChanged;
 import io.kagami.broker.mirror.ports.AclHistory.Mirror;
 import io.kagami.broker.mirror.ports.AclHistory.Source;
 import io.kagami.mirror.core.acl.AccessComparison;

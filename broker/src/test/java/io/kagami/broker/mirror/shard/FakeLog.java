@@ -1,6 +1,6 @@
 package io.kagami.broker.mirror.shard;
 
-import io.kagami.broker.core.mirror.StoreRow;
+import io.kagami.broker.mirror.core.StoreRow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,11 +2,11 @@ package io.kagami.broker.mirror.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.mirror.FencedWrite;
-import io.kagami.broker.core.mirror.StateTable;
-import io.kagami.broker.core.mirror.StoreKey;
-import io.kagami.broker.core.mirror.StoreRow;
-import io.kagami.broker.core.mirror.StoredState;
+import io.kagami.broker.mirror.core.FencedWrite;
+import io.kagami.broker.mirror.core.StateTable;
+import io.kagami.broker.mirror.core.StoreKey;
+import io.kagami.broker.mirror.core.StoreRow;
+import io.kagami.broker.mirror.core.StoredState;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;

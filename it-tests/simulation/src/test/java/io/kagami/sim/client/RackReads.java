@@ -2,7 +2,7 @@ package io.kagami.sim.client;
 
 import static io.kagami.sim.world.Violation.require;
 
-import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.partition.Partition;
 import io.kagami.log.LogView;
 import io.kagami.sim.world.Invariant;

@@ -1,7 +1,7 @@
 package io.kagami.sim.cut;
 
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.stop.Receipt;

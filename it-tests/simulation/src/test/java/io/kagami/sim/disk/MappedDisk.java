@@ -1,6 +1,6 @@
 package io.kagami.sim.disk;
 
-import io.kagami.broker.core.cluster.Uuids;
+import io.kagami.broker.metadata.core.Uuids;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
 import io.kagami.log.disk.DiskSpace;

@@ -2,9 +2,9 @@ package io.kagami.sim.fault;
 
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 
-import io.kagami.broker.core.cluster.OwnTopics;
-import io.kagami.broker.core.cluster.PartitionImage;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.broker.metadata.core.PartitionImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.mirror.Applications;
 import io.kagami.sim.mirror.TargetWorld;

@@ -1,6 +1,6 @@
 package io.kagami.sim.fault;
 
-import io.kagami.broker.repair.Repairs;
+import io.kagami.broker.storage.repair.Repairs;
 import io.kagami.sim.disk.Decay;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;

@@ -1,6 +1,6 @@
 package io.kagami.sim.fault;
 
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.Partition;
 import io.kagami.log.LogView;
 import io.kagami.sim.client.Client;

@@ -1,6 +1,6 @@
 package io.kagami.sim.fault;
 
-import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.kagami.sim.fault;
 
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.partition.Partition;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;

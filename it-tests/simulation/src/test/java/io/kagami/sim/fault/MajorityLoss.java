@@ -1,6 +1,6 @@
 package io.kagami.sim.fault;
 
-import io.kagami.broker.recover.RecoverAccess;
+import io.kagami.broker.tools.recover.RecoverAccess;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.MachineProcess;
 import io.kagami.sim.world.Node;

@@ -3,7 +3,7 @@ package io.kagami.sim.forward;
 import static io.kagami.sim.mirror.TargetWorld.PARTITIONS;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.sim.mirror.ReplicaLog;
 import io.kagami.sim.mirror.TargetWorld;

@@ -69,7 +69,7 @@ class ForwardMutantsTest extends MutantSuite {
                     "producer IDs count from 0",
                     Set.of(Invariant.DURABILITY, Invariant.RETRIABLE_ERRORS),
                     Mutant.edit(
-                            "broker/api/transactions/ProducerIds",
+                            "broker/transaction/api/ProducerIds",
                             "image.brokers().supports(Feature.FORMAT_8)",
                             "false")),
             inSwarm(

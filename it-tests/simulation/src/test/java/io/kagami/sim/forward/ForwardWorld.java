@@ -2,8 +2,8 @@ package io.kagami.sim.forward;
 
 import static io.kagami.sim.mirror.Operator.ok;
 
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding.Stage;
 import io.kagami.mirror.core.stop.Receipt;

@@ -1,6 +1,6 @@
 package io.kagami.sim.lifecycle;
 
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;

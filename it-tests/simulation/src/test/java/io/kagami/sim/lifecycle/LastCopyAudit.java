@@ -1,6 +1,6 @@
 package io.kagami.sim.lifecycle;
 
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.Records;

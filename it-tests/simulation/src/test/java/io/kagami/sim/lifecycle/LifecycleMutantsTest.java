@@ -40,7 +40,7 @@ class LifecycleMutantsTest extends MutantSuite {
                     "the high watermark ignores proposed ISR members",
                     Invariant.DURABILITY,
                     edit(
-                            "broker/core/replication/ReplicaState",
+                            "broker/partition/core/ReplicaState",
                             "(proposed != null && proposed.members().containsKey(follower.getKey()))",
                             "false")),
             mutant(

@@ -1,6 +1,6 @@
 package io.kagami.sim.lifecycle;
 
-import io.kagami.broker.core.cluster.Registration;
+import io.kagami.broker.metadata.core.Registration;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.sim.client.ReadCommitted;

@@ -1,6 +1,6 @@
 package io.kagami.sim.lifecycle;
 
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.group.ShareState;
 import io.kagami.sim.client.Client;
 import io.kagami.sim.client.Records;

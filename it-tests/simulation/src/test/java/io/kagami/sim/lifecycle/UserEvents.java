@@ -1,11 +1,11 @@
 package io.kagami.sim.lifecycle;
 
-import io.kagami.broker.core.cluster.SecurityState;
+import io.kagami.broker.metadata.core.SecurityState;
 import io.kagami.protocol.MirrorMessages.ImportUsersRequest;
 import io.kagami.protocol.MirrorMessages.ImportUsersResponse;
 import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.security.SourceUsers;
 import io.kagami.protocol.security.ScramCredentials;
+import io.kagami.protocol.security.SourceUsers;
 import io.kagami.sim.fault.Health;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;

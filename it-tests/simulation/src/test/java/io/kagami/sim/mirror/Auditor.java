@@ -1,9 +1,9 @@
 package io.kagami.sim.mirror;
 
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.OwnTopics;
-import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.core.group.GroupRecord;
+import io.kagami.broker.group.core.record.GroupRecord;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.mirror.core.LastPosition;

@@ -1,8 +1,8 @@
 package io.kagami.sim.mirror;
 
-import io.kagami.broker.core.cluster.PartitionImage;
-import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.core.group.GroupRecord;
+import io.kagami.broker.group.core.record.GroupRecord;
+import io.kagami.broker.metadata.core.PartitionImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionName;

@@ -2,7 +2,7 @@ package io.kagami.sim.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.log.DamagedRange;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;

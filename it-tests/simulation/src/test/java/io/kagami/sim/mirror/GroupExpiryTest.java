@@ -5,7 +5,7 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.BrokerAccess;
-import io.kagami.broker.core.mirror.StoreKey;
+import io.kagami.broker.mirror.core.StoreKey;
 import io.kagami.mirror.sync.core.GroupFact;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

@@ -3,7 +3,7 @@ package io.kagami.sim.mirror;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.align.LedgerEntry;

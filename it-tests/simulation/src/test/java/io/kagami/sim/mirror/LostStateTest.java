@@ -7,7 +7,7 @@ import static io.kagami.sim.mirror.Stops.mirrored;
 import static io.kagami.sim.mirror.Stops.receipt;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Permit;

@@ -6,7 +6,7 @@ import static io.kagami.sim.mirror.Stops.mirrored;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;

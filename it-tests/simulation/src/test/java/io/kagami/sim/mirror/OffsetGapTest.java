@@ -7,7 +7,7 @@ import static io.kagami.sim.mirror.TargetWorld.refusal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;

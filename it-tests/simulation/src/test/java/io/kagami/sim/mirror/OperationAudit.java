@@ -1,6 +1,6 @@
 package io.kagami.sim.mirror;
 
-import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.StatusCode;

@@ -1,6 +1,6 @@
 package io.kagami.sim.mirror;
 
-import io.kagami.broker.core.mirror.LedgerJson;
+import io.kagami.broker.mirror.core.LedgerJson;
 import io.kagami.cli.CliAccess;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.align.LedgerEntry;

@@ -2,7 +2,7 @@ package io.kagami.sim.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.QuotaEntity;
+import io.kagami.broker.metadata.core.QuotaEntity;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.client.admin.ClientQuota;

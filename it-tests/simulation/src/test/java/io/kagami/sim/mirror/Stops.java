@@ -2,7 +2,7 @@ package io.kagami.sim.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.stop.Receipt;

@@ -1,12 +1,12 @@
 package io.kagami.sim.mirror;
 
-import io.kagami.broker.core.cluster.OwnTopics;
-import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.core.group.GroupRecord;
-import io.kagami.broker.core.group.GroupRecords;
-import io.kagami.broker.core.mirror.LedgerJson;
-import io.kagami.broker.core.mirror.StoreKey;
-import io.kagami.broker.core.mirror.StoreRecords;
+import io.kagami.broker.group.core.record.GroupRecord;
+import io.kagami.broker.group.core.record.GroupRecords;
+import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.mirror.core.LedgerJson;
+import io.kagami.broker.mirror.core.StoreKey;
+import io.kagami.broker.mirror.core.StoreRecords;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Origin;
 import io.kagami.mirror.core.PartitionName;

@@ -5,8 +5,8 @@ import static io.kagami.sim.mirror.Notices.notice;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.OwnTopics;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.config.RetentionRules;

@@ -4,7 +4,7 @@ import static io.kagami.sim.mirror.MirrorWorld.simulate;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.status.PageAccess;
+import io.kagami.broker.monitoring.status.PageAccess;
 import io.kagami.cli.view.MirrorProgress;
 import io.kagami.cli.view.MirrorSummary;
 import io.kagami.cli.view.Screen;

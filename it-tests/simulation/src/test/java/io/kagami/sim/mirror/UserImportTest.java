@@ -1,15 +1,17 @@
 package io.kagami.sim.mirror;
 
-import io.kagami.broker.core.cluster.UserSource;
-import io.kagami.broker.core.security.ImportWarnings;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.broker.metadata.core.UserSource;
+import io.kagami.broker.security.core.ImportWarnings;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.ImportUsersRequest;
 import io.kagami.protocol.MirrorMessages.ImportUsersResponse;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.security.ScramCredentials;
-import io.kagami.protocol.security.SourceUsers.Extent;
 import io.kagami.protocol.security.SourceUsers;
+import io.kagami.protocol.security.SourceUsers.Extent;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.RequestFailed;
@@ -32,7 +34,6 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** Imports of users into three nodes. */
 class UserImportTest {

@@ -1,7 +1,7 @@
 package io.kagami.sim.push;
 
-import io.kagami.broker.core.cluster.PartitionImage;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.PartitionImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.Partition;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.ReplicaLog;

@@ -2,9 +2,9 @@ package io.kagami.sim.replication;
 
 import static io.kagami.sim.world.Violation.require;
 
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.PartitionImage;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.PartitionImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.Partition;
 import io.kagami.log.LogView;
 import io.kagami.sim.client.ReadCommitted;

@@ -2,7 +2,7 @@ package io.kagami.sim.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.BrokerImage;
+import io.kagami.broker.metadata.core.BrokerImage;
 import io.kagami.sim.Seeds;
 import io.kagami.sim.fault.Health;
 import io.kagami.sim.world.Node;

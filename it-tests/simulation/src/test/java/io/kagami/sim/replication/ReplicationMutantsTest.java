@@ -15,7 +15,7 @@ class ReplicationMutantsTest extends MutantSuite {
     private static final Set<Invariant> LOSS =
             Set.of(Invariant.DURABILITY, Invariant.CONSISTENCY, Invariant.GROUP_OFFSETS);
 
-    private static final String AUDIT = "broker/replication/DirectoryAudit";
+    private static final String AUDIT = "broker/partition/replication/DirectoryAudit";
     private static final String DOUBTFUL = "!DirectoryStamp.isCurrent(found, broker)";
 
     private static final List<Mutant> ALL = List.of(
@@ -24,7 +24,7 @@ class ReplicationMutantsTest extends MutantSuite {
                     LOSS,
                     mix -> mix.only(Fault.DELAY),
                     edit(
-                            "broker/api/fetch/FollowerReader",
+                            "broker/partition/api/fetch/FollowerReader",
                             "fetch = fetchOf(wanted);",
                             "fetch = new FollowerFetch(follower, brokerEpoch, wanted.currentLeaderEpoch(),"
                                     + " view.endOffset(), wanted.startOffset(), fetchOf(wanted).serving());")),
@@ -32,24 +32,21 @@ class ReplicationMutantsTest extends MutantSuite {
                     "the high watermark rises below the minimum ISR",
                     LOSS,
                     mix -> mix.only(Fault.STOP, Fault.ISOLATION),
-                    edit(
-                            "broker/core/replication/ReplicaState",
-                            "return image.isr().size() < minIsr;",
-                            "return false;"),
+                    edit("broker/partition/core/ReplicaState", "return image.isr().size() < minIsr;", "return false;"),
                     edit("broker/partition/ReplicaRole", "watermarks != null && image.isr().size() < minIsr", "false")),
             mutant(
                     "a follower keeps divergent records",
                     Set.of(Invariant.DURABILITY, Invariant.CONSISTENCY, Invariant.GROUP_OFFSETS, Invariant.REPAIR),
                     mix -> mix.only(Fault.ISOLATION, Fault.ONE_WAY_CUT),
                     edit(
-                            "broker/api/fetch/FollowerReader",
+                            "broker/partition/api/fetch/FollowerReader",
                             "Divergence.find(view, offset, wanted.lastFetchedEpoch())",
                             "Optional.empty()")),
             mutant(
                     "a power loss counts as a clean shutdown",
                     LOSS,
                     mix -> mix.only(Fault.POWER_LOSS, Fault.SITE_RESTART),
-                    edit("broker/core/cluster/PartitionChange", "if (!clean)", "if (false)"),
+                    edit("broker/metadata/core/PartitionChange", "if (!clean)", "if (false)"),
                     edit("broker/partition/PartitionTable", "? null : Failure.RECOVERED", "? null : null")),
             mutant(
                     "an older data directory counts as current",
@@ -79,7 +76,7 @@ class ReplicationMutantsTest extends MutantSuite {
                     // The two later guards against the same loss.
                     edit(AUDIT, DOUBTFUL, "found.isPresent() && " + DOUBTFUL),
                     edit(
-                            "broker/core/cluster/LogComparison",
+                            "broker/metadata/core/LogComparison",
                             "(predecessor.test(id) || returned.test(id))",
                             "(false && (predecessor.test(id) || returned.test(id)))")),
             mutant(

@@ -3,8 +3,8 @@ package io.kagami.sim.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.kagami.broker.core.cluster.PartitionImage;
-import io.kagami.broker.replication.StampFile;
+import io.kagami.broker.metadata.core.PartitionImage;
+import io.kagami.broker.partition.replication.StampFile;
 import io.kagami.sim.Seeds;
 import io.kagami.sim.client.Admin;
 import io.kagami.sim.client.Client;

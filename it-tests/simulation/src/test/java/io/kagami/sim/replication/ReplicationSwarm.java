@@ -1,8 +1,8 @@
 package io.kagami.sim.replication;
 
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.PartitionImage;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.PartitionImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.sim.client.Admin;
 import io.kagami.sim.client.Client;
 import io.kagami.sim.client.RequestFailed;

@@ -2,8 +2,8 @@ package io.kagami.sim.runtime;
 
 /** A method of the product whose returns a check can {@linkplain Hooks#watch watch}. No request shows these moments. */
 public enum Probe {
-    HIGH_WATERMARK("broker/core/replication/ReplicaState", "advance"),
-    ISR_PROPOSAL("broker/core/replication/ReplicaState", "isrChange"),
+    HIGH_WATERMARK("broker/partition/core/ReplicaState", "advance"),
+    ISR_PROPOSAL("broker/partition/core/ReplicaState", "isrChange"),
     LOG_CHANGE("log/SegmentedLog", "publish"),
     TRUNCATION("log/SegmentedLog", "truncateTo"),
     STATE_WRITE("broker/mirror/shard/LedShards$Shard", "submit"),
@@ -11,7 +11,7 @@ public enum Probe {
     BACKLOG_APPEND("log/SegmentedLog", "appendUncached"),
     RECENT_READ("log/RecentAppends", "read"),
     SEGMENT_REOPEN("log/segment/SegmentFiles", "reopen"),
-    REGISTRATION("broker/ClusterMember", "register"),
+    REGISTRATION("broker/server/ClusterMember", "register"),
     /** The method is static, so its argument takes the place of the receiver. */
     FAILPOINT("mirror/Failpoint", "reached");
 

@@ -1,7 +1,7 @@
 package io.kagami.sim.source;
 
-import io.kagami.broker.core.group.GroupRecord;
-import io.kagami.broker.core.group.GroupRecords;
+import io.kagami.broker.group.core.record.GroupRecord;
+import io.kagami.broker.group.core.record.GroupRecords;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.GroupPosition;
 import java.util.Comparator;

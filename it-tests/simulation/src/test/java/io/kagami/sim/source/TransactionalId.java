@@ -1,7 +1,7 @@
 package io.kagami.sim.source;
 
-import io.kagami.broker.core.txn.Txn;
-import io.kagami.broker.core.txn.TxnPhase;
+import io.kagami.broker.transaction.core.Txn;
+import io.kagami.broker.transaction.core.TxnPhase;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.GroupPosition;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.kagami.sim.source;
 
-import io.kagami.broker.core.txn.Txn;
-import io.kagami.broker.core.txn.TxnRecord;
-import io.kagami.broker.core.txn.TxnRecords;
+import io.kagami.broker.transaction.core.Txn;
+import io.kagami.broker.transaction.core.TxnRecord;
+import io.kagami.broker.transaction.core.TxnRecords;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

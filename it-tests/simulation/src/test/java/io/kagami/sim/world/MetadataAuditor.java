@@ -1,9 +1,9 @@
 package io.kagami.sim.world;
 
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.ClusterSnapshot;
-import io.kagami.broker.core.cluster.ClusterState;
-import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.ClusterSnapshot;
+import io.kagami.broker.metadata.core.ClusterState;
+import io.kagami.broker.metadata.core.PartitionImage;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;

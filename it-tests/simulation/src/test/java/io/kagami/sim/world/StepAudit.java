@@ -1,13 +1,13 @@
 package io.kagami.sim.world;
 
 import io.kagami.broker.BrokerAccess;
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.PartitionId;
-import io.kagami.broker.core.cluster.PartitionImage;
-import io.kagami.broker.core.replication.ReplicaState;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.mirror.shard.LedShards;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Replica;
+import io.kagami.broker.partition.core.ReplicaState;
 import io.kagami.log.PartitionLog;
 import io.kagami.sim.disk.PageCache;
 import io.kagami.sim.runtime.Hooks;

@@ -1,6 +1,6 @@
 package io.kagami.sim.world;
 
-import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.sim.net.Network;
 import io.kagami.sim.runtime.Scheduler;
 import io.netty.resolver.DefaultAddressResolverGroup;

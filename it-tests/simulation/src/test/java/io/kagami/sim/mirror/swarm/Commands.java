@@ -1,6 +1,6 @@
 package io.kagami.sim.mirror.swarm;
 
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.config.ConfigRules;

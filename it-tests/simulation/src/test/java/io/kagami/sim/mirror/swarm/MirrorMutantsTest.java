@@ -177,7 +177,7 @@ class MirrorMutantsTest extends MutantSuite {
                     "state epochs are not compared",
                     Invariant.MIRROR_STATES,
                     Scenario.LATE_STATE_WRITE::run,
-                    never("broker/core/mirror/StateTable", "storedEpoch != expectedStateEpoch")),
+                    never("broker/mirror/core/StateTable", "storedEpoch != expectedStateEpoch")),
             mutant(
                     "a forbidden command succeeds",
                     Invariant.MIRROR_STATES,
@@ -218,7 +218,7 @@ class MirrorMutantsTest extends MutantSuite {
                             "known.leaderEpoch() >= epoch",
                             "known.leaderEpoch() == epoch"),
                     edit(
-                            "broker/core/cluster/TopicRecord",
+                            "broker/metadata/core/TopicRecord",
                             "each.epoch() > partitions.get(number).leaderEpoch()",
                             "true"),
                     edit(
@@ -254,7 +254,7 @@ class MirrorMutantsTest extends MutantSuite {
                     Invariant.CONSISTENCY,
                     Scenario.FOLLOWER_AHEAD_OF_NEW_LEADER::run,
                     edit(
-                            "broker/core/cluster/PartitionChange",
+                            "broker/metadata/core/PartitionChange",
                             "withPointDue(mirroring.readOnly() && replicas.size() > 1)",
                             "withPointDue(false)")),
             mutant(
@@ -262,7 +262,7 @@ class MirrorMutantsTest extends MutantSuite {
                     Invariant.CONSISTENCY,
                     Scenario.START_OVER_UNCOMMITTED_WRITE::run,
                     edit(
-                            "broker/core/cluster/MirroringRules",
+                            "broker/metadata/core/MirroringRules",
                             "started(partition.replicas().size() > 1)",
                             "started(false)")),
             mutant(
@@ -285,23 +285,26 @@ class MirrorMutantsTest extends MutantSuite {
                     "a follower serves consumers during a pending truncation",
                     Invariant.FOLLOWER_READS,
                     Scenario.FOLLOWER_READ_DURING_A_TRUNCATION::run,
-                    edit("broker/api/fetch/RackAwareReader", "return newest != null", "return true || newest != null")),
+                    edit(
+                            "broker/partition/api/fetch/RackAwareReader",
+                            "return newest != null",
+                            "return true || newest != null")),
             mutant(
                     "a follower serves consumers without its leader",
                     Invariant.PROGRESS,
                     Scenario.FOLLOWER_CUT_OFF::run,
-                    edit("broker/core/replication/ReadLease", "nowNanos - expires < 0", "true")),
+                    edit("broker/partition/core/ReadLease", "nowNanos - expires < 0", "true")),
             mutant(
                     "a follower serves consumers with a late high watermark",
                     Invariant.PROGRESS,
                     Scenario.FOLLOWER_CUT_OFF::run,
-                    never("broker/api/fetch/FetchSessions", "highWatermark < response.highWatermark()"),
-                    never("broker/api/fetch/FetchHandler", "known != ReadLease.NO_OFFER")),
+                    never("broker/partition/api/fetch/FetchSessions", "highWatermark < response.highWatermark()"),
+                    never("broker/partition/api/fetch/FetchHandler", "known != ReadLease.NO_OFFER")),
             mutant(
                     "a recreated topic keeps its log",
                     Invariant.CONSISTENCY,
                     Scenario.COPY_RECREATED_WITHOUT_A_REPLICA::run,
-                    edit("broker/core/cluster/MirroringRules", "brokers.singleNode()", "true")),
+                    edit("broker/metadata/core/MirroringRules", "brokers.singleNode()", "true")),
             mutant(
                     "a partition is released before its reset is committed",
                     Invariant.CLEAN_STOP,

@@ -1,7 +1,7 @@
 package io.kagami.sim.mirror.swarm;
 
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.PartitionState;

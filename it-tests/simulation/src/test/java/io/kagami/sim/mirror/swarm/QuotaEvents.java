@@ -1,7 +1,7 @@
 package io.kagami.sim.mirror.swarm;
 
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.QuotaEntity;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.QuotaEntity;
 import io.kagami.protocol.client.admin.ClientQuota;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.world.Invariant;

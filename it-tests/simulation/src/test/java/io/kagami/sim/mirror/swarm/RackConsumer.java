@@ -1,7 +1,7 @@
 package io.kagami.sim.mirror.swarm;
 
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.sim.client.Client;
 import io.kagami.sim.client.RackReads;
 import io.kagami.sim.client.Records;

@@ -2,10 +2,10 @@ package io.kagami.sim.mirror.swarm;
 
 import static io.kagami.sim.mirror.Operator.ok;
 
-import io.kagami.broker.core.cluster.Mirroring;
-import io.kagami.broker.core.cluster.OwnTopics;
-import io.kagami.broker.core.cluster.PartitionImage;
-import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.metadata.core.Mirroring;
+import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.broker.metadata.core.PartitionImage;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages;

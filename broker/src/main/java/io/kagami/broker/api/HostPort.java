@@ -1,4 +1,0 @@
-package io.kagami.broker.api;
-
-/** Where clients reach a listener. */
-public record HostPort(String host, int port) {}

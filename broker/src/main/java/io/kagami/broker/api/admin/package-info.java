@@ -1,2 +1,0 @@
-/** Metadata requests, and administration of topics, configs, log directories and the cluster. */
-package io.kagami.broker.api.admin;

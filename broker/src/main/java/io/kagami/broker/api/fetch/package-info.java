@@ -1,2 +1,0 @@
-/** Fetch, ListOffsets and OffsetForLeaderEpoch requests, and fetch sessions. */
-package io.kagami.broker.api.fetch;

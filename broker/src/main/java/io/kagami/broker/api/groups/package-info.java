@@ -1,2 +1,0 @@
-/** Group membership, group administration and committed offset requests. */
-package io.kagami.broker.api.groups;

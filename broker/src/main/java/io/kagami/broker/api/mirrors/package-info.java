@@ -1,2 +1,0 @@
-/** Cluster mirror requests (KIP-1279). */
-package io.kagami.broker.api.mirrors;

@@ -1,2 +1,0 @@
-/** Produce requests: batch validation and appends. */
-package io.kagami.broker.api.produce;

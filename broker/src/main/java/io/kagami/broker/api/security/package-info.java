@@ -1,2 +1,0 @@
-/** Handlers for ACLs, SCRAM credentials and client quotas, and the auditing of mirror requests. */
-package io.kagami.broker.api.security;

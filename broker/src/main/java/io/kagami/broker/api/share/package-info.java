@@ -1,2 +1,0 @@
-/** The requests of share groups. */
-package io.kagami.broker.api.share;

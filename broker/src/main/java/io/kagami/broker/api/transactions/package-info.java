@@ -1,2 +1,0 @@
-/** Producer ID and transaction requests, and verification of transactional appends. */
-package io.kagami.broker.api.transactions;

@@ -1,2 +1,0 @@
-/** The audit log: one JSON line for each failed login and each security-relevant change. */
-package io.kagami.broker.audit;

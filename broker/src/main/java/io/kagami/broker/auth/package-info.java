@@ -1,2 +1,0 @@
-/** Authenticates client connections with TLS and SASL, and gives each its access rights. */
-package io.kagami.broker.auth;

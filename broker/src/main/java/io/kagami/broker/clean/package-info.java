@@ -1,2 +1,0 @@
-/** Retention and compaction of all partitions in the background. */
-package io.kagami.broker.clean;

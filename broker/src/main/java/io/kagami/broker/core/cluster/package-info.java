@@ -1,2 +1,0 @@
-/** Pure core of the cluster metadata: records, image, rules. */
-package io.kagami.broker.core.cluster;

@@ -1,2 +1,0 @@
-/** Pure core of what mirrors leave on disk: records of partition states and last positions, and entries of the ledger. */
-package io.kagami.broker.core.mirror;

@@ -1,2 +1,0 @@
-/** The decisions of leaders, followers, brokers and the controller, without I/O. {@link io.kagami.broker.core.replication.ReplicaState} is the center. */
-package io.kagami.broker.core.replication;

@@ -1,2 +1,0 @@
-/** What all coordinators' shards have in common. */
-package io.kagami.broker.core.shard;

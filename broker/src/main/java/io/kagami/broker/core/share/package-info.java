@@ -1,2 +1,0 @@
-/** Pure core of the delivery to share groups. */
-package io.kagami.broker.core.share;

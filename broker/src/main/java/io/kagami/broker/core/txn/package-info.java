@@ -1,2 +1,0 @@
-/** Pure core of the transaction coordinator. */
-package io.kagami.broker.core.txn;

@@ -1,0 +1,2 @@
+/** Group membership, group administration and committed offset requests. */
+package io.kagami.broker.group.api;

@@ -1,0 +1,2 @@
+/** Topologies, membership and task assignment of streams groups. */
+package io.kagami.broker.group.core.streams;

@@ -1,0 +1,2 @@
+/** The requests of share groups. */
+package io.kagami.broker.group.share.api;

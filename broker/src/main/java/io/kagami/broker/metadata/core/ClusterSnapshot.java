@@ -1,0 +1,199 @@
+package io.kagami.broker.metadata.core;
+
+import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.Forwarding;
+import io.kagami.mirror.core.push.TargetMemory;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Map.Entry;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+
+/** A whole {@link ClusterState} as bytes: {@code int16 version | fields}; sorted, so that equal states give equal bytes. */
+public final class ClusterSnapshot {
+    private static final short VERSION = 11;
+    /** Has no memory in pushes, and no retained records. It is written until all nodes have format 8. */
+    private static final short VERSION_10 = 10;
+    /** Has no directory stamps, lost replicas, incidents, operations, pushes or forwarding. It is still written while a cluster has nodes that cannot read a later one. */
+    private static final short VERSION_9 = 9;
+    /** Has no {@link Mirroring} either, and is written for the same reason. */
+    private static final short VERSION_8 = 8;
+    /** Has no brokers and no assignments. */
+    private static final short VERSION_7 = 7;
+    /** Without the security state as well. */
+    private static final short VERSION_6 = 6;
+
+    /** Without subscriptions to metrics. */
+    private static final short VERSION_5 = 5;
+    /** Without settings of groups as well. */
+    private static final short VERSION_4 = 4;
+    /** Without the producer ids that were passed as well. */
+    private static final short VERSION_3 = 3;
+    /** Without settings of brokers as well. */
+    private static final short VERSION_2 = 2;
+    /** Without deleted topics as well. */
+    private static final short VERSION_1 = 1;
+
+    private ClusterSnapshot() {}
+
+    public static byte[] encode(ClusterState state) {
+        ByteWriter out = new ByteWriter();
+        short version = versionFor(state.brokers());
+        out.int16(version).int64(state.index()).string(state.clusterId()).int64(state.nextProducerId());
+        out.list(sorted(state.topics()), e -> write(out, e.getValue(), version));
+        out.list(sorted(state.mirrors()), e -> out.string(e.getValue().name())
+                .string(e.getValue().sourceClusterId())
+                .strings(e.getValue().configs()));
+        out.list(sorted(state.retired()), e -> out.uuid(e.getKey())
+                .string(e.getValue().name())
+                .int64(e.getValue().index())
+                .int32(e.getValue().leaderEpoch()));
+        out.list(sorted(state.brokerConfigs()), e -> out.string(e.getKey()).strings(e.getValue()));
+        out.int64(state.producerIdsPassed());
+        out.list(sorted(state.groupConfigs()), e -> out.string(e.getKey()).strings(e.getValue()));
+        out.list(sorted(state.subscriptions()), e -> out.string(e.getKey()).strings(e.getValue()));
+        SecurityCodec.writeState(out, state.security());
+        ReplicationCodec.write(out, state.brokers(), version >= VERSION_10);
+        if (version >= VERSION_10) {
+            state.incidents().write(out);
+            state.operations().write(out);
+        }
+        return out.toBytes();
+    }
+
+    private static short versionFor(Brokers brokers) {
+        if (brokers.supports(Feature.REPLICA_LOSS)) {
+            return brokers.supports(Feature.FORMAT_8) ? VERSION : VERSION_10;
+        }
+        // A single node sends its snapshot to no older peer.
+        return brokers.singleNode() || brokers.supports(Feature.REPLICATED_MIRRORS) ? VERSION_9 : VERSION_8;
+    }
+
+    /** @throws IllegalStateException when the bytes are no snapshot that this program knows */
+    public static ClusterState decode(byte[] bytes) {
+        ByteReader in = new ByteReader(ByteBuffer.wrap(bytes));
+        try {
+            short version = in.int16();
+            if (version < VERSION_1 || version > VERSION) {
+                throw new IllegalStateException("the metadata snapshot has version " + version + ", this program reads "
+                        + VERSION + ". Another version of it wrote that: start that one.");
+            }
+            long index = in.int64();
+            String clusterId = in.string();
+            long nextProducerId = in.int64();
+            List<TopicImage> topics = in.list(() -> readTopic(in, version));
+            List<MirrorSpec> mirrors =
+                    in.list(() -> new MirrorSpec(in.string(), in.string(), Map.copyOf(in.strings())));
+            Map<Uuid, RetiredTopic> retired = new HashMap<>();
+            if (version >= VERSION_2) {
+                in.list(() -> retired.put(in.uuid(), new RetiredTopic(in.string(), in.int64(), in.int32())));
+            }
+            Map<String, Map<String, String>> brokerConfigs = new HashMap<>();
+            if (version >= VERSION_3) {
+                in.list(() -> brokerConfigs.put(in.string(), Map.copyOf(in.strings())));
+            }
+            long producerIdsPassed = version >= VERSION_4 ? in.int64() : 0;
+            Map<String, Map<String, String>> groupConfigs = new HashMap<>();
+            if (version >= VERSION_5) {
+                in.list(() -> groupConfigs.put(in.string(), Map.copyOf(in.strings())));
+            }
+            Map<String, Map<String, String>> subscriptions = new HashMap<>();
+            if (version >= VERSION_6) {
+                in.list(() -> subscriptions.put(in.string(), Map.copyOf(in.strings())));
+            }
+            return ClusterState.of(
+                    index,
+                    clusterId,
+                    topics,
+                    mirrors,
+                    brokerConfigs,
+                    groupConfigs,
+                    subscriptions,
+                    version >= VERSION_7 ? SecurityCodec.readState(in) : SecurityState.EMPTY,
+                    version >= VERSION_8 ? ReplicationCodec.readBrokers(in, version >= VERSION_10) : Brokers.NONE,
+                    nextProducerId,
+                    producerIdsPassed,
+                    retired,
+                    version >= VERSION_10 ? Incidents.read(in) : Incidents.NONE,
+                    version >= VERSION_10 ? OperationTable.read(in) : OperationTable.EMPTY);
+        } catch (BufferUnderflowException | IllegalArgumentException e) {
+            throw new IllegalStateException("the metadata snapshot cannot be read: " + e, e);
+        }
+    }
+
+    private static <K extends Comparable<K>, V> List<Entry<K, V>> sorted(Map<K, V> map) {
+        return map.entrySet().stream().sorted(Entry.comparingByKey()).toList();
+    }
+
+    private static void write(ByteWriter out, TopicImage topic, short version) {
+        out.string(topic.name()).uuid(topic.id()).int64(topic.incarnation());
+        out.list(topic.leaderEpochs(), out::int32).strings(topic.configs());
+        out.string(topic.mirror()).int8(ClusterRecordCodec.desiredValue(topic.desired()));
+        out.uuid(topic.sourceTopicId()).int64(topic.desiredIndex());
+        ClusterRecordCodec.write(out, topic.permits());
+        out.list(topic.partitionImages(), partition -> {
+            ReplicationCodec.write(out, partition, version >= VERSION_10);
+            if (version >= VERSION_9) {
+                ReplicationCodec.write(out, partition.mirroring());
+            }
+            if (version >= VERSION) {
+                PushCodec.write(out, partition.mirroring().copyBack());
+            }
+        });
+        if (version >= VERSION_10) {
+            out.list(Stream.ofNullable(topic.push()).toList(), push -> {
+                PushCodec.write(out, push);
+                if (version >= VERSION) {
+                    PushCodec.write(out, push.memory());
+                }
+            });
+            out.string(topic.forwarding().stage().name())
+                    .int32(topic.forwarding().namespace())
+                    .int64(topic.forwarding().index());
+        }
+    }
+
+    private static TopicImage readTopic(ByteReader in, short version) {
+        TopicImage topic = new TopicImage(
+                in.string(),
+                in.uuid(),
+                in.int64(),
+                List.copyOf(in.list(in::int32)),
+                Map.copyOf(in.strings()),
+                in.string(),
+                ClusterRecordCodec.desired(in.int8()),
+                in.uuid(),
+                in.int64(),
+                ClusterRecordCodec.readPermits(in));
+        if (version < VERSION_8) {
+            return topic;
+        }
+        Mirroring initial = topic.partition(0).mirroring();
+        return topic.withPartitions(in.list(() -> ReplicationCodec.readPartition(in, version >= VERSION_10)
+                        .with(
+                                version >= VERSION_9
+                                        ? ReplicationCodec.readMirroring(in)
+                                                .with(version >= VERSION ? PushCodec.readCopyBack(in) : null)
+                                        : initial)))
+                .withPush(
+                        version >= VERSION_10
+                                ? in
+                                        .list(() -> PushCodec.readPush(in)
+                                                .with(
+                                                        version >= VERSION
+                                                                ? PushCodec.readMemory(in)
+                                                                : TargetMemory.NONE))
+                                        .stream()
+                                        .findFirst()
+                                        .orElse(null)
+                                : null)
+                .withForwarding(
+                        version >= VERSION_10
+                                ? new Forwarding(Forwarding.Stage.valueOf(in.string()), in.int32(), in.int64())
+                                : Forwarding.NONE);
+    }
+}

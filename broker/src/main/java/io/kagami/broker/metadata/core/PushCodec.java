@@ -1,0 +1,156 @@
+package io.kagami.broker.metadata.core;
+
+import io.kagami.mirror.core.align.CopyBack;
+import io.kagami.mirror.core.config.TargetConfigs;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.PushProgress;
+import io.kagami.mirror.core.push.TargetMemory;
+import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
+import io.kagami.mirror.core.push.TargetMemory.Recreation;
+import io.kagami.mirror.core.push.TargetMemory.SavedOffset;
+import io.kagami.mirror.core.push.TargetMemory.SeenOffset;
+import io.kagami.protocol.status.Notice;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** The bytes of pushes, in metadata records and snapshots. */
+final class PushCodec {
+
+    private PushCodec() {}
+
+    static void write(ByteWriter out, Push push) {
+        out.string(push.mirror()).int64(push.id()).int64(push.index());
+        out.string(push.stage().name()).int8(push.paused() ? 1 : 0);
+        Push.Target target = push.target();
+        out.uuid(target.topicId())
+                .int64(target.producerId())
+                .int64(target.producerExpiryMs())
+                .int32(target.batchBytes());
+        out.strings(target.configs().values())
+                .list(new TreeSet<>(target.configs().overridden()), out::string);
+        out.list(push.partitions(), each -> write(out, each));
+    }
+
+    static Push readPush(ByteReader in) {
+        return new Push(
+                in.string(),
+                in.int64(),
+                in.int64(),
+                Push.Stage.valueOf(in.string()),
+                in.int8() != 0,
+                new Push.Target(
+                        in.uuid(),
+                        in.int64(),
+                        in.int64(),
+                        in.int32(),
+                        new TargetConfigs(in.strings(), Set.copyOf(in.list(in::string)))),
+                in.list(() -> readProgress(in)));
+    }
+
+    static void write(ByteWriter out, PushProgress progress) {
+        PushProgress.Origin origin = progress.origin();
+        out.int64(origin.commonOffset()).int64(origin.startOffset()).int64(origin.fillOffset());
+        out.int64(progress.compaction().leastOffset())
+                .int64(progress.compaction().mostOffset())
+                .int64(progress.compaction().lastOffset());
+        out.int64(progress.verifiedOffset()).int64(progress.confirmedOffset());
+        out.int32(progress.generation()).int32(progress.owner());
+        out.list(Stream.ofNullable(progress.failure()).toList(), cause -> out.string(cause.code())
+                .strings(cause.values()));
+    }
+
+    static PushProgress readProgress(ByteReader in) {
+        return new PushProgress(
+                new PushProgress.Origin(in.int64(), in.int64(), in.int64()),
+                new PushProgress.Compaction(in.int64(), in.int64(), in.int64()),
+                in.int64(),
+                in.int64(),
+                in.int32(),
+                in.int32(),
+                in.list(() -> new Notice(in.string(), in.strings())).stream()
+                        .findFirst()
+                        .orElse(null));
+    }
+
+    static void write(ByteWriter out, TargetMemory memory) {
+        out.list(Stream.ofNullable(memory.recreation()).toList(), saved -> {
+            out.string(saved.clusterId()).uuid(saved.topicId()).int32(saved.replicas());
+            out.strings(saved.overrides()).list(saved.commonOffsets(), out::int64);
+            writeOffsets(out, saved.offsets(), each -> out.int64(each.offset()).string(each.metadata()));
+        });
+        out.list(
+                Stream.ofNullable(memory.offsets()).toList(),
+                seen -> writeOffsets(out, seen, each -> out.int64(each.offset()).int64(each.replacement())));
+        out.list(memory.carriedOver(), out::string);
+    }
+
+    static TargetMemory readMemory(ByteReader in) {
+        List<Recreation> saved = in.list(() -> new Recreation(
+                in.string(),
+                in.uuid(),
+                in.int32(),
+                in.strings(),
+                in.list(in::int64),
+                readOffsets(in, () -> new SavedOffset(in.int64(), in.string()))));
+        List<Map<GroupPartition, SeenOffset>> seen =
+                in.list(() -> readOffsets(in, () -> new SeenOffset(in.int64(), in.int64())));
+        return new TargetMemory(
+                saved.isEmpty() ? null : saved.get(0), seen.isEmpty() ? null : seen.get(0), in.list(in::string));
+    }
+
+    private static <T> void writeOffsets(ByteWriter out, Map<GroupPartition, T> offsets, Consumer<T> value) {
+        Map<String, Map<Integer, T>> byGroup = new TreeMap<>();
+        offsets.forEach((key, offset) ->
+                byGroup.computeIfAbsent(key.group(), any -> new TreeMap<>()).put(key.partition(), offset));
+        out.list(byGroup.entrySet(), group -> out.string(group.getKey())
+                .list(group.getValue().entrySet(), row -> {
+                    out.int32(row.getKey());
+                    value.accept(row.getValue());
+                }));
+    }
+
+    private static <T> Map<GroupPartition, T> readOffsets(ByteReader in, Supplier<T> value) {
+        Map<GroupPartition, T> offsets = new HashMap<>();
+        in.list(() -> {
+            String group = in.string();
+            return in.list(() -> offsets.put(new GroupPartition(group, in.int32()), value.get()));
+        });
+        return Map.copyOf(offsets);
+    }
+
+    /** @param copy may be null */
+    static void write(ByteWriter out, CopyBack copy) {
+        out.int8(copy == null ? 0 : 1);
+        if (copy != null) {
+            CopyBack.Original original = copy.original();
+            out.int64(copy.pushId())
+                    .int64(original.startOffset())
+                    .int64(original.keptOffset())
+                    .int64(original.endOffset());
+            out.int8(original.compacted() ? 1 : 0).int64(original.removedOffset());
+            out.int64(copy.pushed().firstOffset())
+                    .int64(copy.pushed().producerId())
+                    .int32(copy.pushed().leaderEpoch());
+            out.list(copy.holders(), out::int32).int64(copy.stopId()).int64(copy.restoredOffset());
+        }
+    }
+
+    static CopyBack readCopyBack(ByteReader in) {
+        return in.int8() == 0
+                ? null
+                : new CopyBack(
+                        in.int64(),
+                        new CopyBack.Original(in.int64(), in.int64(), in.int64(), in.int8() != 0, in.int64()),
+                        new CopyBack.Pushed(in.int64(), in.int64(), in.int32()),
+                        in.list(in::int32),
+                        in.int64(),
+                        in.int64());
+    }
+}

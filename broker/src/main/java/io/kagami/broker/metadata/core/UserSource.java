@@ -1,0 +1,10 @@
+package io.kagami.broker.metadata.core;
+
+/**
+ * A cluster whose SCRAM users have been imported.
+ *
+ * @param asOfMs the time at which it had the credentials of the last finished import, or 0 before one has finished
+ * @param position its highest imported log offset, zxid or resource version, or -1
+ * @param revision counts its metadata records, so that two imports cannot interleave
+ */
+public record UserSource(String name, long asOfMs, long position, long revision) {}

@@ -1,0 +1,173 @@
+package io.kagami.broker.mirror.api;
+
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.CurrentImage;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.network.Access;
+import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.OperationRequest;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.RoleRules;
+import io.kagami.mirror.peer.Coordinators;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.acl.AclResource;
+import io.kagami.protocol.status.MirrorOperation.Kind;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.protocol.Errors;
+
+/** PushMirrorTopics and HandOverMirrorTopics. They reach topics outside the mirror, so they need a right on each topic too. */
+public final class PushHandler {
+    private static final long HANDOVER_TIMEOUT_MS = 60_000;
+
+    private final CurrentImage currentImage;
+    private final Coordinators coordinators;
+
+    public PushHandler(Cluster cluster, Coordinators coordinators) {
+        this.currentImage = new CurrentImage(cluster);
+        this.coordinators = coordinators;
+    }
+
+    CompletionStage<MirrorResponse> push(MirrorTopicsRequest request, Access access) {
+        Set<Permit> permits = MirrorHandler.validate(
+                PrivateApi.PUSH_MIRROR_TOPICS,
+                request,
+                Permit.RECREATE,
+                Permit.OFF,
+                Permit.FORCE,
+                Permit.DRY_RUN,
+                Permit.ACCEPT_CONFIG);
+        MirrorHandler.require(
+                !permits.contains(permits.contains(Permit.OFF) ? Permit.RECREATE : Permit.FORCE),
+                "The option off excludes recreate, and the option force needs off.");
+        return run(Kind.PUSH, request, permits, access, 0);
+    }
+
+    CompletionStage<MirrorResponse> handOver(MirrorTopicsRequest request, Access access) {
+        Set<Permit> permits = MirrorHandler.validate(
+                PrivateApi.HAND_OVER_MIRROR_TOPICS, request, Permit.FORCE, Permit.DRY_RUN, Permit.ACCEPT_CONFIG);
+        long timeoutMs = MirrorHandler.validTimeout(timeoutMs(request));
+        return run(Kind.HANDOVER, request, permits, access, timeoutMs);
+    }
+
+    static long timeoutMs(MirrorTopicsRequest handover) {
+        return Objects.requireNonNullElse(handover.timeoutMs(), HANDOVER_TIMEOUT_MS);
+    }
+
+    private CompletionStage<MirrorResponse> run(
+            Kind kind, MirrorTopicsRequest request, Set<Permit> permits, Access access, long timeoutMs) {
+        String id = MirrorHandler.operationId(request);
+        return currentImage
+                .get()
+                .thenComposeAsync(
+                        image -> {
+                            if (!image.mirrors().containsKey(request.mirror())) {
+                                throw MirrorHandler.unknown(request.mirror());
+                            }
+                            if (!image.brokers().supports(Feature.OPERATIONS)) {
+                                throw new Refused(
+                                        Errors.UNSUPPORTED_VERSION.code(),
+                                        "A push needs the same release on every node. Finish the upgrade first.");
+                            }
+                            boolean repeated = image.operations().of(request.mirror()).stream()
+                                    .anyMatch(stored -> stored.status().id().equals(id));
+                            boolean starts = kind == Kind.PUSH && !permits.contains(Permit.OFF);
+                            List<String> names = repeated
+                                    ? List.of()
+                                    : select(request, candidates(image, request.mirror(), starts, access), starts);
+                            requireSameTopics(request, image, id);
+                            names.forEach(name -> authorize(
+                                    name, access, kind == Kind.PUSH ? AclOperation.READ : AclOperation.ALTER));
+                            return coordinators.run(
+                                    request.mirror(),
+                                    new OperationRequest(
+                                            id, kind, new TopicRequest(names, List.of(), permits), timeoutMs));
+                        },
+                        InspectionHandler.SELECTION);
+    }
+
+    /** A pattern may match other topics when its request is repeated, but a name cannot. */
+    private static void requireSameTopics(MirrorTopicsRequest request, ClusterImage image, String id) {
+        List<String> named = request.topics().stream()
+                .filter(word ->
+                        request.exclude().isEmpty() && TopicSelector.plainName(word) && !word.equals(TopicSelector.ALL))
+                .toList();
+        MirrorHandler.require(
+                image.operations().of(request.mirror()).stream()
+                        .filter(stored -> stored.status().id().equals(id) && !stored.hasEnded())
+                        .allMatch(stored -> Set.copyOf(
+                                        stored.request().selection().topics())
+                                .containsAll(named)),
+                "The operation id " + id + " belongs to another command. Use a new id.");
+    }
+
+    /** The topics that a pattern can select. */
+    private static List<String> candidates(ClusterImage image, String mirror, boolean starts, Access access) {
+        return image.topics().values().stream()
+                .filter(topic -> topic.role().isPushedBy(mirror) || (starts && isPushable(topic, mirror)))
+                .map(TopicImage::name)
+                .filter(name -> access.allows(AclOperation.DESCRIBE, AclResource.TOPIC, name))
+                .toList();
+    }
+
+    /** A pattern also selects a topic that is still stopping, so that its refusal is reported. */
+    private static boolean isPushable(TopicImage topic, String mirror) {
+        return !topic.name().startsWith("__")
+                && (topic.stopping()
+                        || RoleRules.decide(topic.role(), Command.PUSH, mirror).proceeds());
+    }
+
+    private static List<String> select(MirrorTopicsRequest request, List<String> candidates, boolean starts) {
+        Set<String> names = new TreeSet<>();
+        try {
+            for (String word : request.topics()) {
+                List<String> matches = TopicSelector.plainName(word) && !word.equals(TopicSelector.ALL)
+                        ? List.of(word)
+                        : candidates.stream()
+                                .filter(TopicSelector.of(List.of(word), List.of())::includes)
+                                .toList();
+                if (matches.isEmpty()) {
+                    throw new Refused(
+                            Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
+                            "No " + (starts ? "writable" : "pushed") + " topic matches " + Printable.of(word)
+                                    + ", so nothing was changed. The mirrors describe command lists the mirror's topics.");
+                }
+                names.addAll(matches);
+            }
+            new StopRequest(request.topics(), request.exclude(), Set.of(), 0)
+                    .globError(names)
+                    .ifPresent(error -> MirrorHandler.require(false, error));
+            names.removeIf(TopicSelector.of(request.exclude(), List.of())::includes);
+        } catch (IllegalArgumentException e) {
+            throw new Refused(Errors.INVALID_REQUEST.code(), e.getMessage());
+        }
+        MirrorHandler.require(!names.isEmpty(), "All selected topics are excluded, so nothing was changed.");
+        return List.copyOf(names);
+    }
+
+    private static void authorize(String topic, Access access, AclOperation needed) {
+        if (!access.check(needed, AclResource.TOPIC, topic)) {
+            throw new Refused(
+                    Errors.TOPIC_AUTHORIZATION_FAILED.code(),
+                    "This command needs " + needed + " on topic " + topic
+                            + ", so nothing was changed. Add that ACL, or exclude the topic.");
+        }
+        MirrorHandler.require(
+                !OwnTopics.contains(topic),
+                "Topic '" + topic + "' is internal and cannot be pushed. A handover commits the group offsets.");
+    }
+}

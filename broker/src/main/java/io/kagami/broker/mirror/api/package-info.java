@@ -1,0 +1,2 @@
+/** Cluster mirror requests (KIP-1279). */
+package io.kagami.broker.mirror.api;

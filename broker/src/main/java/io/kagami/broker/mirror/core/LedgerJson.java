@@ -1,0 +1,392 @@
+package io.kagami.broker.mirror.core;
+
+import io.kagami.broker.metadata.core.Incident;
+import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.core.align.Salvaged;
+import io.kagami.mirror.core.group.GroupDifference;
+import io.kagami.mirror.core.start.LeftOut;
+import io.kagami.mirror.core.stop.Receipt;
+import io.kagami.mirror.core.stop.Receipt.AbortedTransaction;
+import io.kagami.mirror.core.stop.Receipt.GroupReceipt;
+import io.kagami.mirror.core.stop.Receipt.PartitionReceipt;
+import io.kagami.protocol.JsonText;
+import io.kagami.protocol.status.Consequence;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * Values of {@code __mirror_ledger}: JSON, version 1, one object a record, with {@code "type"} entry or receipt. The key of a record is the
+ * identity of what it holds.
+ */
+public final class LedgerJson {
+    private static final long VERSION = 1;
+    private static final int KIND_PART = 3;
+    static final String ENTRY = "entry";
+    static final String RECEIPT = "receipt";
+
+    private LedgerJson() {}
+
+    public static String identity(LedgerEntry entry) {
+        return String.join(
+                "/",
+                ENTRY,
+                entry.topicId().toString(),
+                Integer.toString(entry.partition()),
+                entry.kind().name(),
+                entry.firstOffset() + (entry.kind() == LedgerEntry.Kind.DAMAGED ? "-" + entry.lastOffset() : ""),
+                Long.toString(entry.mark()));
+    }
+
+    /** What the entry of an identity is about. */
+    public static LedgerEntry.Kind kind(String identity) {
+        return LedgerEntry.Kind.valueOf(identity.split("/")[KIND_PART]);
+    }
+
+    public static String identity(Receipt receipt) {
+        return receiptIdentity(receipt.topicId(), receipt.stopId());
+    }
+
+    public static String receiptIdentity(Uuid topicId, long stopId) {
+        return String.join("/", RECEIPT, topicId.toString(), Long.toString(stopId));
+    }
+
+    /** Whether a key is of a receipt; else it is of an entry. */
+    public static boolean isReceipt(String identity) {
+        return identity.startsWith(RECEIPT + "/");
+    }
+
+    public static String write(LedgerEntry entry) {
+        Map<String, Object> map = head(ENTRY);
+        map.put("timeMs", entry.timeMs());
+        map.put("mirror", entry.mirror());
+        map.put("topic", entry.topic());
+        map.put("topicId", entry.topicId());
+        map.put("partition", entry.partition());
+        map.put("kind", entry.kind());
+        map.put("firstOffset", entry.firstOffset());
+        map.put("lastOffset", entry.lastOffset());
+        map.put("mark", entry.mark());
+        map.put("bytes", entry.bytes());
+        map.put("action", entry.action());
+        map.put("salvaged", entry.salvaged() == null ? null : salvaged(entry.salvaged()));
+        return JsonText.write(map);
+    }
+
+    /** An incident has the members of any other entry. Its range has no known end, and its mark is the new leader epoch. */
+    static String write(Incident incident, Incident.Affected at, String action) {
+        Map<String, Object> map = head(ENTRY);
+        map.put("timeMs", incident.timeMs());
+        map.put("mirror", at.mirror());
+        map.put("topic", at.topic());
+        map.put("topicId", at.topicId());
+        map.put("partition", at.partition());
+        map.put("kind", incident.kind());
+        map.put("firstOffset", at.endOffset());
+        map.put("lastOffset", -1L);
+        map.put("mark", at.leaderEpoch());
+        map.put("bytes", -1L);
+        map.put("action", action);
+        map.put("salvaged", null);
+        return JsonText.write(map);
+    }
+
+    private static Map<String, Object> salvaged(Salvaged salvaged) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("broker", salvaged.broker());
+        map.put("path", salvaged.path());
+        map.put("sha256", salvaged.sha256());
+        map.put("bytes", salvaged.bytes());
+        return map;
+    }
+
+    public static String write(Receipt receipt) {
+        Map<String, Object> map = head(RECEIPT);
+        map.put("mirror", receipt.mirror());
+        map.put("topic", receipt.topic());
+        map.put("topicId", receipt.topicId());
+        map.put("stopId", receipt.stopId());
+        map.put("sourceClusterId", receipt.sourceClusterId());
+        map.put("stoppedAtMs", receipt.stoppedAtMs());
+        map.put("drained", receipt.drained());
+        map.put("forced", receipt.forced());
+        if (receipt.handover()) {
+            map.put("handover", true);
+        }
+        if (receipt.cut() != null) {
+            map.put(
+                    "cut",
+                    new TreeMap<>(Map.of(
+                            "ageMs",
+                            receipt.cut().ageMs(),
+                            "counted",
+                            receipt.cut().counted())));
+        }
+        if (receipt.cutMissed()) {
+            map.put("cutMissed", true);
+        }
+        map.put(
+                "partitions",
+                receipt.partitions().stream().map(LedgerJson::partition).toList());
+        map.put("groups", receipt.groups().stream().map(LedgerJson::group).toList());
+        if (receipt.groupsOmitted() > 0) {
+            map.put("groupsOmitted", receipt.groupsOmitted());
+        }
+        if (receipt.offsetsAgeMs() != null) {
+            map.put("offsetsAgeMs", receipt.offsetsAgeMs());
+        }
+        if (!receipt.maySkip().isEmpty()) {
+            map.put("maySkip", receipt.maySkip());
+        }
+        if (!receipt.differences().isEmpty()) {
+            map.put("differences", receipt.differences());
+        }
+        if (!receipt.differenceCodes().isEmpty()) {
+            map.put(
+                    "differenceCodes",
+                    receipt.differenceCodes().stream()
+                            .map(each -> new TreeMap<>(Map.of(
+                                    "code",
+                                    each.code(),
+                                    "consequence",
+                                    each.consequence().name())))
+                            .toList());
+        }
+        return JsonText.write(map);
+    }
+
+    private static Map<String, Object> partition(PartitionReceipt partition) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("partition", partition.partition());
+        map.put("lastMirroredEpoch", partition.lastMirroredEpoch());
+        map.put("lastMirroredOffset", partition.lastMirroredOffset());
+        map.put("lastMirroredTimestampMs", partition.lastMirroredTimestampMs());
+        map.put("endOffset", partition.endOffset());
+        map.put("sourceEndOffset", partition.sourceEndOffset());
+        map.put("sourceEndAgeMs", partition.sourceEndAgeMs());
+        map.put("recordsBehind", partition.recordsBehind());
+        map.put("bytesBehind", partition.bytesBehind());
+        map.put("msBehind", partition.msBehind());
+        map.put("sourceSilent", partition.sourceSilent());
+        map.put("aborted", partition.aborted().stream().map(LedgerJson::aborted).toList());
+        map.put("remark", partition.remark());
+        if (!partition.leftOut().isEmpty()) {
+            map.put("leftOut", leftOut(partition.leftOut()));
+        }
+        if (partition.offsetGap() != null) {
+            map.put("offsetGap", offsetGap(partition.offsetGap()));
+        }
+        if (partition.truncated() != null) {
+            map.put(
+                    "truncated",
+                    new TreeMap<>(Map.of(
+                            "offsets",
+                            partition.truncated().offsets(),
+                            "salvaged",
+                            partition.truncated().salvaged())));
+        }
+        return map;
+    }
+
+    private static Map<String, Object> offsetGap(Receipt.Gap gap) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("startOffset", gap.startOffset());
+        map.put("endOffset", gap.endOffset());
+        map.put("estimated", gap.estimated());
+        return map;
+    }
+
+    private static Map<String, Object> leftOut(LeftOut range) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("startOffset", range.startOffset());
+        map.put("endOffset", range.endOffset());
+        return map;
+    }
+
+    private static Map<String, Object> aborted(AbortedTransaction transaction) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("producerId", transaction.producerId());
+        map.put("producerEpoch", transaction.producerEpoch());
+        map.put("firstOffset", transaction.firstOffset());
+        return map;
+    }
+
+    private static Map<String, Object> group(GroupReceipt group) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("group", group.group());
+        map.put("partition", group.partition());
+        map.put("offset", group.offset());
+        map.put("ageMs", group.ageMs());
+        if (group.difference() != null) {
+            map.put("difference", group.difference());
+        }
+        return map;
+    }
+
+    private static Map<String, Object> head(String type) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("version", VERSION);
+        map.put("type", type);
+        return map;
+    }
+
+    /** @throws IllegalStateException when the text is no entry that this program knows */
+    public static LedgerEntry readEntry(String text) {
+        return read(
+                text,
+                ENTRY,
+                in -> new LedgerEntry(
+                        in.number("timeMs"),
+                        in.text("mirror"),
+                        in.text("topic"),
+                        Uuid.fromString(in.text("topicId")),
+                        in.integer("partition"),
+                        LedgerEntry.Kind.valueOf(in.text("kind")),
+                        in.number("firstOffset"),
+                        in.number("lastOffset"),
+                        in.number("mark"),
+                        in.number("bytes"),
+                        in.text("action"),
+                        in.has("salvaged")
+                                ? in.object(
+                                        "salvaged",
+                                        s -> new Salvaged(
+                                                s.integer("broker"),
+                                                s.text("path"),
+                                                s.text("sha256"),
+                                                s.number("bytes")))
+                                : null));
+    }
+
+    /** @throws IllegalStateException when the text is no receipt that this program knows */
+    public static Receipt readReceipt(String text) {
+        return read(
+                text,
+                RECEIPT,
+                in -> new Receipt(
+                        in.text("mirror"),
+                        in.text("topic"),
+                        Uuid.fromString(in.text("topicId")),
+                        in.number("stopId"),
+                        in.text("sourceClusterId"),
+                        in.number("stoppedAtMs"),
+                        in.flag("drained"),
+                        in.flag("forced"),
+                        in.list("partitions", LedgerJson::readPartition),
+                        in.list(
+                                "groups",
+                                g -> new GroupReceipt(
+                                        g.text("group"),
+                                        g.integer("partition"),
+                                        g.number("offset"),
+                                        g.number("ageMs"),
+                                        g.has("difference") ? GroupDifference.valueOf(g.text("difference")) : null)),
+                        in.texts("differences"),
+                        in.has("groupsOmitted") ? in.integer("groupsOmitted") : 0,
+                        in.has("offsetsAgeMs") ? in.number("offsetsAgeMs") : null,
+                        in.has("handover") && in.flag("handover"),
+                        in.has("cut")
+                                ? in.object("cut", cut -> new Receipt.Cut(cut.number("ageMs"), cut.flag("counted")))
+                                : null,
+                        in.has("cutMissed") && in.flag("cutMissed"),
+                        in.texts("maySkip"),
+                        in.has("differenceCodes")
+                                ? in.list(
+                                        "differenceCodes",
+                                        each -> new Receipt.Difference(
+                                                each.text("code"), Consequence.named(each.text("consequence"))))
+                                : List.of()));
+    }
+
+    private static PartitionReceipt readPartition(Fields in) {
+        return new PartitionReceipt(
+                in.integer("partition"),
+                in.integer("lastMirroredEpoch"),
+                in.number("lastMirroredOffset"),
+                in.number("lastMirroredTimestampMs"),
+                in.number("endOffset"),
+                in.number("sourceEndOffset"),
+                in.number("sourceEndAgeMs"),
+                in.number("recordsBehind"),
+                in.number("bytesBehind"),
+                in.number("msBehind"),
+                in.has("sourceSilent") && in.flag("sourceSilent"),
+                in.list(
+                        "aborted",
+                        t -> new AbortedTransaction(
+                                t.number("producerId"), t.integer("producerEpoch"), t.number("firstOffset"))),
+                in.text("remark"),
+                in.has("leftOut")
+                        ? in.object(
+                                "leftOut", range -> LeftOut.of(range.number("startOffset"), range.number("endOffset")))
+                        : LeftOut.NONE,
+                in.has("offsetGap")
+                        ? in.object(
+                                "offsetGap",
+                                gap -> new Receipt.Gap(
+                                        gap.number("startOffset"), gap.number("endOffset"), gap.flag("estimated")))
+                        : null,
+                in.has("truncated")
+                        ? in.object(
+                                "truncated",
+                                range -> new Receipt.Truncated(range.number("offsets"), range.flag("salvaged")))
+                        : null);
+    }
+
+    private static <T> T read(String text, String type, Function<Fields, T> how) {
+        try {
+            Fields in = new Fields((Map<?, ?>) JsonText.read(text));
+            if (in.number("version") != VERSION || !type.equals(in.text("type"))) {
+                throw new IllegalStateException("a ledger record has version " + in.number("version") + " and type "
+                        + in.text("type") + "; expected version " + VERSION + " and type " + type);
+            }
+            return how.apply(in);
+        } catch (IllegalArgumentException | ClassCastException | NullPointerException e) {
+            throw new IllegalStateException("a ledger record cannot be read: " + e.getMessage(), e);
+        }
+    }
+
+    /** The members of an object; one that is missing is null. */
+    private record Fields(Map<?, ?> map) {
+        boolean has(String name) {
+            return map.get(name) != null;
+        }
+
+        String text(String name) {
+            return (String) map.get(name);
+        }
+
+        long number(String name) {
+            return (Long) map.get(name);
+        }
+
+        int integer(String name) {
+            return Math.toIntExact(number(name));
+        }
+
+        boolean flag(String name) {
+            return (Boolean) map.get(name);
+        }
+
+        /** Empty if the field is absent. */
+        List<String> texts(String name) {
+            return has(name)
+                    ? ((List<?>) map.get(name)).stream().map(String.class::cast).toList()
+                    : List.of();
+        }
+
+        <T> T object(String name, Function<Fields, T> how) {
+            return how.apply(new Fields((Map<?, ?>) map.get(name)));
+        }
+
+        <T> List<T> list(String name, Function<Fields, T> how) {
+            return ((List<?>) map.get(name))
+                    .stream()
+                            .map(each -> how.apply(new Fields((Map<?, ?>) each)))
+                            .toList();
+        }
+    }
+}

@@ -1,2 +1,0 @@
-/** Sockets, pipelines, dispatch in order. */
-package io.kagami.broker.net;

@@ -1,0 +1,2 @@
+/** The clocks and the heap plan of this node. */
+package io.kagami.broker.node;

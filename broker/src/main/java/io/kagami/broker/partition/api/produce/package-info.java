@@ -1,0 +1,2 @@
+/** Produce requests: batch validation and appends. */
+package io.kagami.broker.partition.api.produce;

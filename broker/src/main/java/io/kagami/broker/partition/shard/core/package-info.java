@@ -1,0 +1,2 @@
+/** What all coordinators' shards have in common. */
+package io.kagami.broker.partition.shard.core;

@@ -1,5 +1,0 @@
-/**
- * Enforces client quotas. {@code ClientQuotas} finds the limits of a request, {@code ConnectionQuotas} delays it or the connection's next one,
- * and {@code QuotaBuckets} keeps the balances that connections share.
- */
-package io.kagami.broker.quota;

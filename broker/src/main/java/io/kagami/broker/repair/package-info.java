@@ -1,2 +1,0 @@
-/** Repairs damaged replicas in place, from other replicas or from the source. */
-package io.kagami.broker.repair;

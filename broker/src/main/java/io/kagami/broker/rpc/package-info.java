@@ -1,2 +1,0 @@
-/** Calls between the brokers of a cluster, declared as Java interfaces. Start with {@link io.kagami.broker.rpc.NodeCalls}. */
-package io.kagami.broker.rpc;

@@ -1,2 +1,0 @@
-/** Schedules the passes over a node's files, and reports them and the known damage. */
-package io.kagami.broker.scrub;

@@ -1,0 +1,2 @@
+/** Carries logs from one data directory to another while they are used. */
+package io.kagami.broker.storage.move;

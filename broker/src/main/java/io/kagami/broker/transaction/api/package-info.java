@@ -1,0 +1,2 @@
+/** Producer ID and transaction requests, and verification of transactional appends. */
+package io.kagami.broker.transaction.api;

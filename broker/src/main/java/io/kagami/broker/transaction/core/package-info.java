@@ -1,0 +1,2 @@
+/** Pure core of the transaction coordinator. */
+package io.kagami.broker.transaction.core;

@@ -1,0 +1,2 @@
+/** Runs the transaction coordinator on the partitions of {@code __transaction_state}, and writes its markers. */
+package io.kagami.broker.transaction;

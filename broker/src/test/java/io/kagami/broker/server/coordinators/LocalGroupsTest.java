@@ -1,0 +1,211 @@
+package io.kagami.broker.server.coordinators;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalGroups;
+import io.kagami.mirror.ports.LocalGroups.Change;
+import io.kagami.mirror.ports.LocalGroups.Rewound;
+import io.kagami.mirror.ports.LocalGroups.Standing;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.kafka.common.errors.KafkaStorageException;
+import org.apache.kafka.common.message.ConsumerProtocolSubscription;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
+import org.apache.kafka.common.message.JoinGroupResponseData;
+import org.apache.kafka.common.protocol.MessageUtil;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LocalGroupsTest {
+    private static final PartitionName T0 = new PartitionName("t", 0);
+    private static final PartitionName T1 = new PartitionName("t", 1);
+
+    @TempDir
+    private Path directory;
+
+    private static <T> T get(CompletionStage<T> stage) throws Exception {
+        try {
+            return stage.toCompletableFuture().get(30, TimeUnit.SECONDS);
+        } catch (ExecutionException e) {
+            throw (Exception) e.getCause();
+        } catch (TimeoutException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private static JoinGroupResponseData join(GroupWorld world, String group) {
+        return join(world, group, new byte[0]);
+    }
+
+    private static JoinGroupResponseData join(GroupWorld world, String group, byte[] subscription) {
+        JoinGroupRequestData request = new JoinGroupRequestData()
+                .setGroupId(group)
+                .setMemberId("")
+                .setProtocolType("consumer")
+                .setSessionTimeoutMs(60_000)
+                .setRebalanceTimeoutMs(60_000);
+        request.protocols().add(new JoinGroupRequestProtocol().setName("range").setMetadata(subscription));
+        return world.ask(JoinGroupResponseData.class, request, 3);
+    }
+
+    @Test
+    void aClusterThatNeverSawAGroupAnswersWithNothingAndTakesACommit() throws Exception {
+        try (GroupWorld world = new GroupWorld(directory, 0)) {
+            LocalGroups groups = world.local();
+            assertThat(get(groups.standing("g", List.of(T0)))).isEqualTo(Standing.NONE);
+            assertThat(get(groups.committed("t", 0))).isEmpty();
+            assertThat(get(groups.rewind("t", 0, 0, -1))).isEmpty();
+            get(groups.commit(
+                    "g",
+                    Map.of(
+                            T0,
+                            to(-1, GroupPosition.consumer(0, 3, "from there")),
+                            T1,
+                            to(-1, GroupPosition.consumer(9, -1, "")))));
+            assertThat(get(groups.standing("g", List.of(T0, T1, new PartitionName("u", 0)))))
+                    .isEqualTo(new Standing(
+                            Set.of(),
+                            Map.of(
+                                    T0,
+                                    GroupPosition.consumer(0, 3, "from there"),
+                                    T1,
+                                    GroupPosition.consumer(9, -1, ""))));
+        }
+    }
+
+    @Test
+    void aCommitAboveTheMemoryLimitFails() throws Exception {
+        try (GroupWorld world = new GroupWorld(directory, 0, 1)) {
+            assertThatThrownBy(
+                            () -> get(world.local().commit("g", Map.of(T0, to(-1, GroupPosition.consumer(5, -1, ""))))))
+                    .isInstanceOf(Refused.class);
+            assertThat(get(world.local().standing("g", List.of(T0)))).isEqualTo(Standing.NONE);
+        }
+    }
+
+    private static Change to(long from, GroupPosition to) {
+        return new Change(from, to, false, Integer.MAX_VALUE);
+    }
+
+    @Test
+    void whatSomebodyElseCommittedMeanwhileStays() throws Exception {
+        try (GroupWorld world = new GroupWorld(directory, 0)) {
+            LocalGroups groups = world.local();
+            get(groups.commit("g", Map.of(T0, to(-1, GroupPosition.consumer(5, -1, "")))));
+            get(groups.commit(
+                    "g",
+                    Map.of(
+                            T0,
+                            to(3, GroupPosition.consumer(4, -1, "")),
+                            T1,
+                            to(-1, GroupPosition.consumer(6, -1, "")))));
+            assertThat(get(groups.standing("g", List.of(T0, T1))).offsets())
+                    .isEqualTo(Map.of(T0, GroupPosition.consumer(5, -1, ""), T1, GroupPosition.consumer(6, -1, "")));
+        }
+    }
+
+    @Test
+    void aMemberWithAnUnreadableSubscriptionBlocksEveryTopic() throws Exception {
+        try (GroupWorld world = new GroupWorld(directory, 0)) {
+            LocalGroups groups = world.local();
+            get(groups.commit("g", Map.of(T0, to(-1, GroupPosition.consumer(5, -1, "")))));
+            assertThat(join(world, "g").errorCode()).isZero();
+            assertThat(get(groups.standing("g", List.of(T0))))
+                    .isEqualTo(new Standing(Set.of("t"), Map.of(T0, GroupPosition.consumer(5, -1, ""))));
+            assertThat(get(groups.commit("g", Map.of(T0, to(5, GroupPosition.consumer(7, -1, ""))))))
+                    .isEmpty();
+            assertThat(get(groups.committed("t", 0))).isEqualTo(Map.of("g", GroupPosition.consumer(5, -1, "")));
+        }
+    }
+
+    @Test
+    void aLiveGroupTakesOffsetsOfTopicsThatNoMemberSubscribesTo() throws Exception {
+        try (GroupWorld world = new GroupWorld(directory, 0)) {
+            LocalGroups groups = world.local();
+            GroupPosition five = GroupPosition.consumer(5, -1, "");
+            GroupPosition six = GroupPosition.consumer(6, -1, "");
+            PartitionName other = new PartitionName("u", 0);
+            get(groups.commit("g", Map.of(T0, to(-1, five))));
+            join(
+                    world,
+                    "g",
+                    MessageUtil.toVersionPrefixedBytes(
+                            (short) 0, new ConsumerProtocolSubscription().setTopics(List.of("t"))));
+            assertThat(get(groups.commit("g", Map.of(T0, to(5, six), other, to(-1, six)))))
+                    .containsExactly(other);
+            assertThat(get(groups.standings(Set.of("t", "u"))))
+                    .isEqualTo(Map.of("g", new Standing(Set.of("t"), Map.of(T0, five, other, six))));
+            assertThat(get(groups.standings(Set.of("v")))).isEmpty();
+            assertThat(get(groups.commit("g", Map.of(T0, new Change(5, six, true, Integer.MAX_VALUE)))))
+                    .containsExactly(T0);
+        }
+    }
+
+    @Test
+    void aCutMovesWhatLiesAboveItInEveryGroupAndSurvivesARestart() throws Exception {
+        try (GroupWorld world = new GroupWorld(directory, 0)) {
+            LocalGroups groups = world.local();
+            get(groups.commit(
+                    "a",
+                    Map.of(
+                            T0,
+                            to(-1, GroupPosition.consumer(10, 2, "ma")),
+                            T1,
+                            to(-1, GroupPosition.consumer(10, 2, "")))));
+            get(groups.commit("b", Map.of(T0, to(-1, GroupPosition.consumer(11, 2, "mb")))));
+            get(groups.commit("c", Map.of(T0, to(-1, GroupPosition.consumer(4, 1, "mc")))));
+            get(groups.commit("live", Map.of(T0, to(-1, GroupPosition.consumer(20, 2, "")))));
+            join(world, "live");
+            assertThat(get(groups.rewind("t", 0, 7, 1)))
+                    .containsExactlyInAnyOrder(new Rewound("a", 10), new Rewound("b", 11), new Rewound("live", 20));
+            assertThat(get(groups.rewind("t", 0, 7, 1))).isEmpty();
+        }
+        try (GroupWorld world = new GroupWorld(directory, 0)) {
+            LocalGroups groups = world.local();
+            assertThat(get(groups.committed("t", 0)))
+                    .isEqualTo(Map.of(
+                            "a", GroupPosition.consumer(7, 1, "ma"),
+                            "b", GroupPosition.consumer(7, 1, "mb"),
+                            "c", GroupPosition.consumer(4, 1, "mc"),
+                            "live", GroupPosition.consumer(7, 1, "")));
+            assertThat(get(groups.committed("t", 1))).isEqualTo(Map.of("a", GroupPosition.consumer(10, 2, "")));
+        }
+    }
+
+    @Test
+    void moreGroupsThanOneAppendTakesAreAllMoved() throws Exception {
+        try (GroupWorld world = new GroupWorld(directory, 0)) {
+            LocalGroups groups = world.local();
+            for (int i = 0; i < 1700; i++) {
+                get(groups.commit("g" + i, Map.of(T0, to(-1, GroupPosition.consumer(100 + i, -1, "")))));
+            }
+            assertThat(get(groups.rewind("t", 0, 100, -1))).hasSize(1699);
+            assertThat(get(groups.committed("t", 0)).values()).hasSize(1700).allMatch(at -> at.offset() == 100);
+        }
+    }
+
+    @Test
+    void aDiskThatTakesNoWriteFailsTheRewindAndMovesNothing() throws Exception {
+        try (GroupWorld world = new GroupWorld(directory, 0)) {
+            LocalGroups groups = world.local();
+            get(groups.commit("g", Map.of(T0, to(-1, GroupPosition.consumer(10, -1, "")))));
+            world.appendFailure = new KafkaStorageException("disk");
+            assertThatThrownBy(() -> get(groups.rewind("t", 0, 7, -1))).hasMessageContaining("t-0");
+            assertThatThrownBy(() -> get(groups.commit("g", Map.of(T0, to(10, GroupPosition.consumer(11, -1, ""))))))
+                    .isInstanceOf(Refused.class);
+            world.appendFailure = null;
+            assertThat(get(groups.committed("t", 0))).isEqualTo(Map.of("g", GroupPosition.consumer(10, -1, "")));
+        }
+    }
+}

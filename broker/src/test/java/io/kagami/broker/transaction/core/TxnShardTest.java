@@ -1,0 +1,232 @@
+package io.kagami.broker.transaction.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.broker.transaction.core.TxnShard.Init;
+import io.kagami.broker.transaction.core.TxnShard.Producer;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Test;
+
+class TxnShardTest {
+    private static final TopicPartition HERE = new TopicPartition("t", 1);
+    private static final short OLDER = 0;
+    private static final short BUMPS = 2;
+    private static final int TIMEOUT_MS = 60_000;
+
+    private boolean room = true;
+    private final TxnShard shard = new TxnShard(TxnLimits.DEFAULT, (bytes, existing) -> room);
+    private long nowMs = 1_000_000;
+    private long nextId = 7;
+
+    private TxnAnswer apply(TxnOutcome outcome) {
+        shard.onWritten(outcome, 0);
+        return outcome.replies().isEmpty()
+                ? null
+                : (TxnAnswer) outcome.replies().get(0).body();
+    }
+
+    private TxnAnswer init(long producerId, int epoch) {
+        Init ask = new Init("id", TIMEOUT_MS, producerId, (short) epoch);
+        TxnAnswer answer = apply(shard.onInit(1, ask, -1, nowMs));
+        return answer.needsId() ? apply(shard.onInit(1, ask, nextId++, nowMs)) : answer;
+    }
+
+    private TxnAnswer add(TxnAnswer who, short version) {
+        return apply(shard.onAdd(1, producer(who), Set.of(HERE), version, nowMs));
+    }
+
+    private static Producer producer(TxnAnswer who) {
+        return new Producer("id", who.producerId(), who.epoch());
+    }
+
+    private TxnAnswer end(TxnAnswer who, boolean commit, short version) {
+        TxnAnswer answer = apply(shard.onEnd(1, producer(who), commit, version, -1, nowMs));
+        return answer.needsId() ? apply(shard.onEnd(1, producer(who), commit, version, nextId++, nowMs)) : answer;
+    }
+
+    private void markersWritten() {
+        assertThat(shard.get("id").phase().ending()).isTrue();
+        assertThat(apply(shard.onEnded(1, shard.get("id"), nowMs)).ok()).isTrue();
+    }
+
+    @Test
+    void theOlderProtocolNamesPartitionsFirstAndKeepsTheEpoch() {
+        TxnAnswer who = init(-1, -1);
+        assertThat(who).isEqualTo(TxnAnswer.goOn(7, (short) 0));
+        assertThat(end(who, true, OLDER).error()).isEqualTo(Errors.INVALID_TXN_STATE);
+        assertThat(shard.verify(producer(who), HERE)).isEqualTo(Errors.TRANSACTION_ABORTABLE);
+        assertThat(add(who, OLDER).ok()).isTrue();
+        assertThat(shard.verify(producer(who), HERE)).isEqualTo(Errors.NONE);
+        assertThat(end(who, true, OLDER)).isEqualTo(who);
+        assertThat(end(who, true, OLDER).error()).isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
+        assertThat(end(who, false, OLDER).error()).isEqualTo(Errors.INVALID_TXN_STATE);
+        assertThat(add(who, OLDER).error()).isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
+        markersWritten();
+        assertThat(end(who, true, OLDER)).as("its answer got lost").isEqualTo(who);
+        assertThat(end(who, false, OLDER).error()).isEqualTo(Errors.INVALID_TXN_STATE);
+        assertThat(shard.get("id").phase()).isEqualTo(TxnPhase.COMPLETE_COMMIT);
+        assertThat(add(who, OLDER).ok()).isTrue();
+    }
+
+    @Test
+    void withTheNewerProtocolEveryEndRaisesTheEpochSoThatARepeatedOneIsNoOther() {
+        TxnAnswer first = init(-1, -1);
+        add(first, BUMPS);
+        TxnAnswer second = end(first, true, BUMPS);
+        assertThat(second).isEqualTo(TxnAnswer.goOn(7, (short) 1));
+        assertThat(end(first, true, BUMPS).error()).isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
+        assertThat(end(second, false, BUMPS).error())
+                .as("an early abort of the next transaction must not fence the producer")
+                .isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
+        markersWritten();
+        assertThat(end(first, true, BUMPS)).as("its answer got lost").isEqualTo(second);
+        assertThat(end(first, false, BUMPS).error()).isEqualTo(Errors.INVALID_TXN_STATE);
+        assertThat(end(first, true, OLDER).error())
+                .as("who speaks the older protocol never repeats with the epoch before")
+                .isEqualTo(Errors.PRODUCER_FENCED);
+        assertThat(add(first, BUMPS).error()).isEqualTo(Errors.PRODUCER_FENCED);
+        assertThat(end(second, true, BUMPS).error()).as("nothing to commit").isEqualTo(Errors.INVALID_TXN_STATE);
+        TxnAnswer third = end(second, false, BUMPS);
+        assertThat(third).as("nothing to abort, which is no mistake").isEqualTo(TxnAnswer.goOn(7, (short) 2));
+        markersWritten();
+        assertThat(end(second, false, BUMPS)).isEqualTo(third);
+    }
+
+    @Test
+    void whenTheEpochsAreUsedUpTheProducerGoesOnWithAnotherId() {
+        init(-1, -1);
+        shard.replay(TxnRecord.of(shard.get("id").begun(7, Txn.EPOCH_END, Txn.NO_EPOCH, TIMEOUT_MS, nowMs)));
+        TxnAnswer who = TxnAnswer.goOn(7, Txn.EPOCH_END);
+        add(who, BUMPS);
+        TxnAnswer next = end(who, true, BUMPS);
+        assertThat(next).isEqualTo(TxnAnswer.goOn(8, (short) 0));
+        assertThat(shard.get("id").epoch()).as("of the markers").isEqualTo(Short.MAX_VALUE);
+        assertThat(shard.get("id").producerId()).as("of the markers").isEqualTo(7);
+        markersWritten();
+        assertThat(end(who, true, BUMPS)).as("its answer got lost").isEqualTo(next);
+        assertThat(add(next, BUMPS).ok()).isTrue();
+    }
+
+    @Test
+    void whoeverComesNextFencesTheOneBeforeAndHisTransactionIsAborted() {
+        TxnAnswer first = init(-1, -1);
+        add(first, OLDER);
+        assertThat(init(-1, -1).error()).isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
+        assertThat(shard.get("id").phase()).isEqualTo(TxnPhase.PREPARE_ABORT);
+        assertThat(shard.get("id").epoch()).isEqualTo((short) 1);
+        assertThat(end(first, true, OLDER).error()).isEqualTo(Errors.PRODUCER_FENCED);
+        markersWritten();
+        TxnAnswer second = init(-1, -1);
+        assertThat(second).isEqualTo(TxnAnswer.goOn(7, (short) 2));
+        assertThat(init(first.producerId(), first.epoch()).error()).isEqualTo(Errors.PRODUCER_FENCED);
+        TxnAnswer again = init(second.producerId(), second.epoch());
+        assertThat(again).isEqualTo(TxnAnswer.goOn(7, (short) 3));
+        assertThat(init(second.producerId(), second.epoch()))
+                .as("its answer got lost")
+                .isEqualTo(again);
+    }
+
+    @Test
+    void aTransactionThatTakesTooLongIsAbortedAndItsProducerIsOver() {
+        TxnAnswer who = init(-1, -1);
+        assertThat(shard.nextTimerMs()).isEmpty();
+        add(who, OLDER);
+        assertThat(shard.nextTimerMs()).hasValue(nowMs + TIMEOUT_MS);
+        nowMs += TIMEOUT_MS - 1;
+        assertThat(shard.onTimer(nowMs).records()).isEmpty();
+        nowMs++;
+        TxnOutcome abort = shard.onTimer(nowMs);
+        shard.onRefused(abort, Errors.KAFKA_STORAGE_ERROR, nowMs);
+        assertThat(shard.nextTimerMs().orElseThrow()).as("not in a loop").isGreaterThan(nowMs);
+        apply(abort);
+        markersWritten();
+        assertThat(shard.get("id").phase()).isEqualTo(TxnPhase.COMPLETE_ABORT);
+        assertThat(shard.nextTimerMs()).isEmpty();
+        assertThat(end(who, true, OLDER).error()).isEqualTo(Errors.PRODUCER_FENCED);
+    }
+
+    @Test
+    void m44_aTransactionHasAsMuchTimeWhenTheClockIsSet() {
+        for (long jump : new long[] {3_600_000, -3_600_000}) {
+            TxnAnswer who = init(-1, -1);
+            add(who, OLDER);
+            nowMs += TIMEOUT_MS / 2 + jump;
+            shard.onClockSet(jump);
+            apply(shard.onAdd(1, producer(who), Set.of(new TopicPartition("another", 0)), OLDER, nowMs));
+            assertThat(shard.nextTimerMs()).hasValue(nowMs + TIMEOUT_MS - TIMEOUT_MS / 2);
+            end(who, true, OLDER);
+            assertThat(shard.nextTimerMs()).isEmpty();
+            markersWritten();
+        }
+    }
+
+    @Test
+    void whatIsAskedWrongly() {
+        assertThat(apply(shard.onInit(1, new Init("", TIMEOUT_MS, -1, (short) -1), 1, nowMs))
+                        .error())
+                .isEqualTo(Errors.INVALID_REQUEST);
+        assertThat(apply(shard.onInit(1, new Init("id", 0, -1, (short) -1), 1, nowMs))
+                        .error())
+                .isEqualTo(Errors.INVALID_TRANSACTION_TIMEOUT);
+        assertThat(apply(shard.onInit(1, new Init("id", TIMEOUT_MS, 3, (short) -1), 1, nowMs))
+                        .error())
+                .isEqualTo(Errors.INVALID_REQUEST);
+        TxnAnswer unknown = TxnAnswer.goOn(99, (short) 0);
+        assertThat(add(unknown, OLDER).error()).isEqualTo(Errors.INVALID_PRODUCER_ID_MAPPING);
+        assertThat(end(unknown, true, OLDER).error()).isEqualTo(Errors.INVALID_PRODUCER_ID_MAPPING);
+        init(-1, -1);
+        assertThat(add(unknown, OLDER).error()).isEqualTo(Errors.INVALID_PRODUCER_ID_MAPPING);
+    }
+
+    @Test
+    void idsThatNobodyUsesAreForgotten() {
+        TxnAnswer who = init(-1, -1);
+        add(who, OLDER);
+        nowMs += TxnLimits.DEFAULT.expirationMs();
+        assertThat(shard.onExpiry(10, nowMs).records())
+                .as("it has a transaction")
+                .isEmpty();
+        end(who, true, OLDER);
+        markersWritten();
+        assertThat(shard.onExpiry(10, nowMs).records()).isEmpty();
+        nowMs += TxnLimits.DEFAULT.expirationMs();
+        apply(shard.onExpiry(10, nowMs));
+        assertThat(shard.get("id")).isNull();
+    }
+
+    @Test
+    void withoutRoomOnlyNewIdsAndLargeTransactionsAreRefused() {
+        TxnAnswer who = init(-1, -1);
+        long idle = shard.bytes();
+        room = false;
+        Init other = new Init("other", TIMEOUT_MS, -1, (short) -1);
+        assertThat(apply(shard.onInit(1, other, 99, nowMs)).error()).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE);
+        assertThat(add(who, OLDER).ok()).isTrue();
+        Set<TopicPartition> many = IntStream.range(0, 100)
+                .mapToObj(number -> new TopicPartition("t", number))
+                .collect(Collectors.toSet());
+        assertThat(apply(shard.onAdd(1, producer(who), many, OLDER, nowMs)).error())
+                .isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE);
+        assertThat(shard.get("id").partitions()).containsExactly(HERE);
+        room = true;
+        assertThat(apply(shard.onAdd(1, producer(who), many, OLDER, nowMs)).ok())
+                .isTrue();
+        assertThat(shard.bytes()).isGreaterThan(idle);
+
+        TxnShard loaded = new TxnShard(TxnLimits.DEFAULT, (bytes, existing) -> false);
+        shard.all().forEach(txn -> loaded.replay(TxnRecord.of(txn)));
+        assertThat(loaded.bytes()).isEqualTo(shard.bytes());
+
+        room = false;
+        assertThat(end(who, true, OLDER).ok()).isTrue();
+        markersWritten();
+        assertThat(init(-1, -1).ok()).isTrue();
+        assertThat(shard.bytes()).isEqualTo(idle);
+        apply(shard.onExpiry(10, nowMs + TxnLimits.DEFAULT.expirationMs()));
+        assertThat(shard.bytes()).isZero();
+    }
+}
