@@ -12,16 +12,12 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * Warns that an import can lock out the applications that have moved here. A fence on the source looks like a revocation, and a revocation must
  * not be held back, so the import still applies.
  */
 public final class ImportWarnings {
-    /** The capital letter tells Kafka's random IDs from most names of the same length. */
-    private static final Pattern CLUSTER_ID = Pattern.compile("(?=.*[A-Z])[\\w-]{22}");
-
     private static final int NAMES_SHOWN = 10;
 
     private ImportWarnings() {}
@@ -67,7 +63,7 @@ public final class ImportWarnings {
     }
 
     private static boolean isClusterId(ClusterImage image, String source) {
-        return CLUSTER_ID.matcher(source).matches()
+        return UserSource.looksLikeClusterId(source)
                 || image.mirrors().values().stream().anyMatch(mirror -> source.equals(mirror.sourceClusterId()));
     }
 

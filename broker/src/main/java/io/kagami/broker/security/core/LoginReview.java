@@ -1,5 +1,6 @@
 package io.kagami.broker.security.core;
 
+import io.kagami.broker.metadata.core.UserSource;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.acl.SourceLogins;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
@@ -85,7 +86,7 @@ public final class LoginReview {
 
     /** An import's owner is a cluster ID, or else a name, which cannot tell the sources of several mirrors or imports apart. */
     public static boolean isImportOf(String owner, String sourceClusterId, boolean onlySource) {
-        return owner.equals(sourceClusterId) || (onlySource && !owner.matches("[\\w-]{22}"));
+        return owner.equals(sourceClusterId) || (onlySource && !UserSource.looksLikeClusterId(owner));
     }
 
     private boolean isExempt(String principal) {
