@@ -26,7 +26,8 @@ import picocli.CommandLine.Spec;
         footer = {"  kagami help storage adopt", "  kagami help LOGS_DIVERGE"})
 final class HelpCommand implements Runnable {
     private static final int SUGGESTIONS_MAX = 5;
-    private static final String KINDS = " The kinds of findings are in docs/reference/status-codes.md, and those of ledger entries in docs/mirror/set-up.md.";
+    private static final String KINDS =
+            " The kinds of findings are in docs/reference/status-codes.md, and those of ledger entries in docs/mirror/set-up.md.";
 
     private final Screen screen;
 
@@ -55,7 +56,9 @@ final class HelpCommand implements Runnable {
             if (!command.getSubcommands().containsKey(name)) {
                 String subject = command.getParent() == null ? "command or status code" : "command";
                 throw new ParameterException(
-                        command, "Unknown " + subject + " '" + ConfigText.escape(name) + "'." + (name.matches("[A-Z_]+") ? KINDS : "") + suggestions(typed));
+                        command,
+                        "Unknown " + subject + " '" + ConfigText.escape(name) + "'."
+                                + (name.matches("[A-Z_]+") ? KINDS : "") + suggestions(typed));
             }
             command = command.getSubcommands().get(name);
         }

@@ -100,8 +100,9 @@ public final class FreeSpaceCommand {
                     + " The other replicas delete them too once this node leads the partition.");
         } else {
             requireRoom(config);
-            out.println("The disks have room for a start. If the node is stopped, start it with: kagami server --config "
-                    + arguments.config());
+            out.println(
+                    "The disks have room for a start. If the node is stopped, start it with: kagami server --config "
+                            + arguments.config());
         }
     }
 

@@ -94,7 +94,7 @@ final class PartitionPush {
     }
 
     PartitionName at() {
-        return new PartitionName(id.topic(), id.partition());
+        return id.at();
     }
 
     Push.Target target() {

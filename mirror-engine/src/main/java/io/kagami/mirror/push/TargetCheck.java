@@ -33,7 +33,7 @@ final class TargetCheck {
     TargetCheck(PushContext context, MirrorPartition id, Push.Target target) {
         this.context = context;
         this.id = id;
-        this.at = new PartitionName(id.topic(), id.partition());
+        this.at = id.at();
         this.target = target;
     }
 

@@ -26,6 +26,6 @@ public record FinalLog(
 
     /** The partition as consumer groups identify it. */
     public PartitionName at() {
-        return new PartitionName(id.topic(), id.partition());
+        return id.at();
     }
 }

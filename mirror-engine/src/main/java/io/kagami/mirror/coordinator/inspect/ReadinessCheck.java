@@ -444,9 +444,7 @@ public final class ReadinessCheck {
 
     private List<PartitionStatus> partitions(LocalTopic topic, Map<PartitionName, PartitionStatus> reported) {
         return mirror.partitionsOf(topic).stream()
-                .map(id -> reported.getOrDefault(
-                        new PartitionName(id.topic(), id.partition()),
-                        PartitionStatus.unknown(id, "no leader has loaded it")))
+                .map(id -> reported.getOrDefault(id.at(), PartitionStatus.unknown(id, "no leader has loaded it")))
                 .toList();
     }
 

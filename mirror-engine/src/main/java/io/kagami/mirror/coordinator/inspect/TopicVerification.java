@@ -148,9 +148,8 @@ public final class TopicVerification {
                 findings.add(FindingKind.PARTITIONS.of(Severity.ERROR, topic.name(), counts));
             }
             for (MirrorPartition id : mirror.partitionsOf(topic)) {
-                PartitionStatus part = reported.getOrDefault(
-                        new PartitionName(id.topic(), id.partition()),
-                        PartitionStatus.unknown(id, "no leader has loaded it"));
+                PartitionStatus part =
+                        reported.getOrDefault(id.at(), PartitionStatus.unknown(id, "no leader has loaded it"));
                 addRange(part, ends.get(SourceKey.of(topic, id.partition())), isStopped);
             }
         }

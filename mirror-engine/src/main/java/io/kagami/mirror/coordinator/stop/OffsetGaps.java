@@ -67,8 +67,7 @@ public final class OffsetGaps {
         List<String> tooLarge = new ArrayList<>();
         for (LocalTopic topic : topics) {
             for (MirrorPartition id : mirror.partitionsOf(topic)) {
-                Optional<PartitionStatus> part =
-                        Optional.ofNullable(parts.get(new PartitionName(id.topic(), id.partition())));
+                Optional<PartitionStatus> part = Optional.ofNullable(parts.get(id.at()));
                 LagSample sample = lags.sample(id);
                 long sourceEnd = Math.max(
                         sample.sourceEnd(),

@@ -112,7 +112,7 @@ final class ChangelogOwners {
         List<PartitionName> partitions = mirror.cluster().topicsOf(mirror.name()).stream()
                 .flatMap(topic -> mirror.partitionsOf(topic).stream())
                 .filter(id -> !synced.isAbsent(new SyncedOffsets.Key(group, id.topicId(), id.partition())))
-                .map(id -> new PartitionName(id.topic(), id.partition()))
+                .map(id -> id.at())
                 .toList();
         return new Flow(mirror.executor())
                 .on(mirror.groups().standing(group, partitions))

@@ -203,7 +203,7 @@ final class OffsetWriteBack {
         return moved.topics.stream()
                 .flatMap(name -> forwarded(name).stream())
                 .flatMap(topic -> mirror.partitionsOf(topic).stream())
-                .map(id -> new PartitionName(id.topic(), id.partition()))
+                .map(id -> id.at())
                 .toList();
     }
 
