@@ -44,6 +44,8 @@ public enum Feature {
     STORED_FAILOVER(7),
     /** A check requests the listeners of each broker and the users of the source, and a mirror config excludes principals. */
     LOGIN_CHECK(7),
+    /** The metadata has the heads and rounds of the backup to a bucket. */
+    BUCKET(7),
     /** The tail of a stopped topic on its source is stored and can be salvaged. */
     SOURCE_TAIL(7);
 
