@@ -122,6 +122,7 @@ class LayeringTest {
             "mirror",
             "security",
             "storage",
+            "bucket",
             "transaction",
             "group",
             "partition",

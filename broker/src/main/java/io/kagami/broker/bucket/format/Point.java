@@ -1,0 +1,77 @@
+package io.kagami.broker.bucket.format;
+
+import io.kagami.broker.bucket.store.BucketException;
+import io.kagami.broker.bucket.store.ObjectStore;
+import io.kagami.broker.metadata.core.BucketHead;
+import io.kagami.broker.metadata.core.ByteReader;
+import io.kagami.broker.metadata.core.ByteWriter;
+import io.kagami.broker.metadata.core.PartitionId;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * A cluster at one time: its metadata, and one copy of each log.
+ *
+ * @param floor no later point adds an object of a lower round
+ * @param behind the partitions whose heads are older than the point, each with the name of its status code
+ * @param metadata a snapshot without secrets
+ * @param secrets sealed with the key file; may be empty
+ */
+public record Point(
+        PointKey key,
+        long floor,
+        Map<PartitionId, BucketHead> heads,
+        Map<PartitionId, String> behind,
+        ByteBuffer metadata,
+        ByteBuffer secrets) {
+    public BucketHead head(PartitionId partition) {
+        return heads.getOrDefault(partition, BucketHead.NONE);
+    }
+
+    /** @param path that of its key, or of a pin */
+    public void store(ObjectStore store, String path) throws BucketException {
+        store.put(path, List.of(Envelope.wrap(path, this::write)));
+    }
+
+    public static Point load(ObjectStore store, String path) throws BucketException {
+        return Envelope.unwrap(path, store.get(path), Point::read);
+    }
+
+    private void write(ByteWriter out) {
+        out.string(key.path()).int64(floor);
+        writeTable(out, heads, head -> head.write(out));
+        writeTable(out, behind, out::string);
+        out.bytes(metadata).bytes(secrets);
+    }
+
+    private static Point read(ByteReader in) {
+        return new Point(
+                PointKey.parse(in.string())
+                        .orElseThrow(() -> new IllegalArgumentException("the point's key is invalid")),
+                in.int64(),
+                readTable(in, BucketHead::read),
+                readTable(in, ByteReader::string),
+                in.bytes(),
+                in.bytes());
+    }
+
+    private static <T> void writeTable(ByteWriter out, Map<PartitionId, T> table, Consumer<T> writeValue) {
+        out.list(new TreeMap<>(table).entrySet(), row -> {
+            out.uuid(row.getKey().topicId()).int32(row.getKey().partition());
+            writeValue.accept(row.getValue());
+        });
+    }
+
+    private static <T> Map<PartitionId, T> readTable(ByteReader in, Function<ByteReader, T> readValue) {
+        Map<PartitionId, T> table = new LinkedHashMap<>();
+        for (int left = in.int32(); left > 0; left--) {
+            table.put(new PartitionId(in.uuid(), in.int32()), readValue.apply(in));
+        }
+        return table;
+    }
+}

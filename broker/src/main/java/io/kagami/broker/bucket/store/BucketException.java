@@ -1,0 +1,45 @@
+package io.kagami.broker.bucket.store;
+
+import java.io.IOException;
+
+/** A bucket request failed, or an object is not what was stored. The message names the object, and has no secret. */
+public final class BucketException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    public enum Kind {
+        /** The bucket works, and lacks the object. */
+        MISSING,
+        DAMAGED,
+        /** A later release has written the object. */
+        UNSUPPORTED,
+        DENIED,
+        THROTTLED,
+        /** An outage or a timeout. A write may still take effect. */
+        UNAVAILABLE,
+        /** The bucket does not exist, or the settings cannot work. */
+        MISCONFIGURED
+    }
+
+    private final Kind kind;
+    private final String key;
+
+    public BucketException(Kind kind, String key, String reason) {
+        super(key.isEmpty() ? reason : key + ": " + reason);
+        this.kind = kind;
+        this.key = key;
+    }
+
+    public Kind kind() {
+        return kind;
+    }
+
+    /** Empty if the failure concerns no single object. */
+    public String key() {
+        return key;
+    }
+
+    /** Whether the object is at fault, and not the bucket. */
+    public boolean isLoss() {
+        return kind == Kind.MISSING || kind == Kind.DAMAGED;
+    }
+}

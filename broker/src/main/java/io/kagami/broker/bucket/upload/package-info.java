@@ -1,0 +1,2 @@
+/** Uploads the logs that this broker leads. */
+package io.kagami.broker.bucket.upload;
