@@ -17,6 +17,7 @@ import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.security.Certificates;
+import io.kagami.protocol.security.Certificates.Validity;
 import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.protocol.security.SecurityFault;
 import io.kagami.protocol.security.SecurityPolicy;
@@ -35,6 +36,7 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -252,6 +254,40 @@ class CertificatesTest {
                         .problems(Instant.now()))
                 .extracting(Certificates.Problem::fatal)
                 .containsExactly(true);
+    }
+
+    @Test
+    void anInvalidIssuerInAChainIsReportedButProvesNothing() throws Exception {
+        X509Certificate crossSigned = new CertificateAuthority(dir, "retired")
+                .crossSign(oldCa, Duration.ofDays(-1))
+                .certificate();
+        Certificates store = new Certificates(List.of(List.of(oldKey.certificate(), crossSigned)), List.of());
+        Instant now = Instant.now();
+        assertThat(store.problems(now))
+                .isEqualTo(store.problemsOfServers(now))
+                .extracting(Certificates.Problem::code, Certificates.Problem::fatal)
+                .containsExactly(tuple(StatusCode.CERTIFICATE_EXPIRED, false));
+        assertThat(store.validity(now.minus(Duration.ofDays(2)))).isEqualTo(Validity.VALID);
+        assertThat(store.validity(now)).isEqualTo(Validity.UNKNOWN);
+        Instant late = now.plus(Duration.ofDays(91));
+        assertThat(store.validity(late)).isEqualTo(Validity.INVALID);
+        assertThat(store.problems(late)).extracting(Certificates.Problem::fatal).containsExactly(true, false);
+    }
+
+    @Test
+    void anAliasMayBeUnusedButEveryServerCounts() throws Exception {
+        CertificateAuthority expired = new CertificateAuthority(dir, "expired", Duration.ofDays(-1));
+        Instant now = Instant.now();
+        for (KeyMaterial broken : List.of(oldCa.issueExpired(HOST), expired.issueEc(HOST))) {
+            Certificates both = new Certificates(
+                    List.of(List.of(broken.certificate()), List.of(oldKey.certificate())),
+                    List.of(oldCa.root().certificate(), expired.root().certificate()));
+            assertThat(both.validity(now)).isEqualTo(Validity.UNKNOWN);
+            assertThat(both.problems(now)).isNotEmpty().noneMatch(Certificates.Problem::fatal);
+            assertThat(both.problemsOfServers(now))
+                    .filteredOn(Certificates.Problem::fatal)
+                    .hasSize(1);
+        }
     }
 
     @ParameterizedTest

@@ -14,6 +14,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -32,9 +33,18 @@ public record Certificates(List<List<X509Certificate>> chains, List<X509Certific
     /**
      * A certificate that is invalid or expires soon.
      *
-     * @param fatal whether connections depend on it, and it is invalid
+     * @param fatal whether it is invalid, and no other certificate can take its place
      */
     public record Problem(StatusCode code, boolean fatal, boolean inTrustStore, String subject, Instant time) {}
+
+    /** What the validity periods say about the handshakes with a key store. */
+    public enum Validity {
+        VALID,
+        /** An issuer or one of several keys is invalid. A client may trust another copy of that issuer, or get another key. */
+        UNKNOWN,
+        /** No key has a valid certificate. */
+        INVALID
+    }
 
     static List<X509Certificate> x509(List<Certificate> certificates) {
         return certificates.stream()
@@ -55,24 +65,52 @@ public record Certificates(List<List<X509Certificate>> chains, List<X509Certific
         return chains.stream().flatMap(List::stream).distinct();
     }
 
+    public Validity validity(Instant now) {
+        if (holdsForAllChains(chain -> !isValid(chain.get(0), now))) {
+            return Validity.INVALID;
+        }
+        return presented().allMatch(certificate -> isValid(certificate, now))
+                        && problemsOfServers(now).stream().noneMatch(Problem::fatal)
+                ? Validity.VALID
+                : Validity.UNKNOWN;
+    }
+
+    /** For the chains of a key store, of which a handshake needs only one. */
     public List<Problem> problems(Instant now) {
+        return problems(now, this::holdsForAllChains);
+    }
+
+    /** @param fails whether connections fail, given a test for a broken chain */
+    private List<Problem> problems(Instant now, Predicate<Predicate<List<X509Certificate>>> fails) {
         List<Problem> problems = new ArrayList<>();
+        boolean lacksLeaf = fails.test(chain -> !isValid(chain.get(0), now));
         presented().forEach(certificate -> fault(certificate, now)
-                .ifPresent(code -> problems.add(problem(certificate, code, true, false))));
+                .ifPresent(code -> problems.add(problem(certificate, code, lacksLeaf && isLeaf(certificate), false))));
+        // Bundles often hold expired CAs that nothing uses.
+        List<X509Certificate> valid =
+                trusted.stream().filter(ca -> isValid(ca, now)).toList();
         for (X509Certificate ca : trusted) {
-            fault(ca, now).ifPresent(code -> problems.add(problem(ca, code, isNeeded(ca, now), true)));
+            fault(ca, now).ifPresent(code -> {
+                boolean needed = valid.isEmpty()
+                        || fails.test(chain ->
+                                anchors(ca, chain) && valid.stream().noneMatch(other -> anchors(other, chain)));
+                problems.add(problem(ca, code, needed, true));
+            });
         }
         return problems;
     }
 
-    /** Bundles often hold expired CAs that nothing uses. */
-    private boolean isNeeded(X509Certificate ca, Instant now) {
-        List<X509Certificate> valid =
-                trusted.stream().filter(other -> isValid(other, now)).toList();
-        return valid.isEmpty()
-                || chains.stream()
-                        .anyMatch(chain ->
-                                anchors(ca, chain) && valid.stream().noneMatch(other -> anchors(other, chain)));
+    /** For chains that are all in use, such as those that the brokers of a cluster have presented. */
+    public List<Problem> problemsOfServers(Instant now) {
+        return problems(now, broken -> chains.stream().anyMatch(broken));
+    }
+
+    private boolean holdsForAllChains(Predicate<List<X509Certificate>> test) {
+        return !chains.isEmpty() && chains.stream().allMatch(test);
+    }
+
+    private boolean isLeaf(X509Certificate certificate) {
+        return chains.stream().anyMatch(chain -> chain.get(0).equals(certificate));
     }
 
     private static Problem problem(X509Certificate certificate, StatusCode code, boolean needed, boolean inTrustStore) {

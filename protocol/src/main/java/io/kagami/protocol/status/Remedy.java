@@ -234,6 +234,7 @@ public enum Remedy {
             "Check the network between the brokers, the ISR of __consumer_offsets and coordinator.state.max.bytes"),
     CHECK_NODE("Check again when the node responds and runs the same release"),
     RENEW_CERTIFICATE("Renew it, or take it out of the store if nothing uses it"),
+    INSTALL_CERTIFICATE("Install a certificate that is valid now in the listener's key store"),
     CHECK_CERTIFICATE_CLOCK("Correct the node's clock, or install a certificate that is valid now"),
     CORRECT_CERTIFICATE_FILES("Correct the files before the node restarts"),
     NAME_ADVERTISED_HOST(

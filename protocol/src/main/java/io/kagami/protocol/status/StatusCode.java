@@ -398,8 +398,11 @@ public enum StatusCode {
             "these SCRAM users can log in, although the source has deleted them or never had them: {principals}",
             Remedy.DELETE_CREDENTIALS),
     LOGIN_NOT_OFFERED(
-            "no working listener< of node {nodes}> offers {methods}, which the source does<, for {principals}>",
+            "no listener< of node {nodes}> offers {methods}, which the source does<, for {principals}>",
             Remedy.OFFER_LOGIN),
+    LOGIN_CERTIFICATE_INVALID(
+            "a listener< of node {nodes}> has no valid certificate, which prevents logins< by {principals}>",
+            Remedy.INSTALL_CERTIFICATE),
     LOGIN_IMPOSSIBLE(
             "no listener< of node {nodes}> can authenticate these principals of the source's ACLs: {principals}",
             Remedy.ADD_LOGIN),

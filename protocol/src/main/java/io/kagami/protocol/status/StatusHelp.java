@@ -25,7 +25,8 @@ public final class StatusHelp {
                 "The mirror retries until the cause is gone. See docs/operate/troubleshoot.md#connection-faults.";
             case CERTIFICATE_EXPIRED, CERTIFICATE_EXPIRING, CERTIFICATE_NOT_YET_VALID ->
                 "Open connections outlive a certificate, so the fault may show only after a restart or a failover."
-                        + " The warning begins 14 days before the expiry. An invalid CA is only a warning if its store has a valid one, and the certificates in use do not depend on it.";
+                        + " The warning begins 14 days before the expiry. An invalid issuer in a chain, or an invalid key beside a valid one, is a warning, because clients may not need it."
+                        + " So is an invalid CA if its trust store has a valid one, and the certificates in use do not depend on it.";
             case WRONG_CLUSTER -> "A different cluster responds at the source's address.";
             case CUT_ABSENT, CUT_OLD ->
                 "A check fails without a cut, or with one that is older than both --max-lag and 5 seconds."

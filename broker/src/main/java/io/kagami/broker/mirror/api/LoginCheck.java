@@ -86,7 +86,7 @@ public record LoginCheck(Cluster cluster, NodeCalls calls, Coordinators coordina
                         each.getValue().host(), each.getValue().port()))
                 .findFirst()
                 .orElse("");
-        return new LoginOffer(offer.method().at(address), offer.users(), offer.expired());
+        return new LoginOffer(offer.method().at(address), offer.users(), offer.validity());
     }
 
     private LoginReview.Destination destination(ClusterImage image, MirrorSpec spec, List<List<LoginOffer>> responses) {

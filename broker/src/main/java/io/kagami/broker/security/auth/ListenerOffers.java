@@ -3,6 +3,7 @@ package io.kagami.broker.security.auth;
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.config.ListenerSecurityConfig;
 import io.kagami.broker.security.core.LoginOffer;
+import io.kagami.protocol.security.Certificates.Validity;
 import io.kagami.protocol.security.LoginMethod;
 import java.time.InstantSource;
 import java.util.HashMap;
@@ -24,7 +25,7 @@ public record ListenerOffers(BrokerConfig config, BrokerSecurity security, Insta
         return config.security().listeners().stream()
                 .flatMap(listener -> methods.stream()
                         .filter(method -> method.listener().equalsIgnoreCase(listener.name()))
-                        .map(method -> new LoginOffer(method, users(listener, method), hasExpired(listener))))
+                        .map(method -> new LoginOffer(method, users(listener, method), validity(listener))))
                 .toList();
     }
 
@@ -42,9 +43,9 @@ public record ListenerOffers(BrokerConfig config, BrokerSecurity security, Insta
                 : null;
     }
 
-    private boolean hasExpired(ListenerSecurityConfig listener) {
-        return security.tls(listener.name()).stream()
-                .flatMap(tls -> tls.certificates().problems(clock.instant()).stream())
-                .anyMatch(problem -> problem.fatal() && !problem.inTrustStore());
+    private Validity validity(ListenerSecurityConfig listener) {
+        return security.tls(listener.name())
+                .map(tls -> tls.certificates().validity(clock.instant()))
+                .orElse(Validity.VALID);
     }
 }

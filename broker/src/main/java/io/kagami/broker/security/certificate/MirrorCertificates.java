@@ -106,7 +106,7 @@ public final class MirrorCertificates implements AutoCloseable {
             Certificates source = new Certificates(credentials.sourceChains().of(name), stores.trusted());
             return Stream.of(
                             CertificateWatch.describe(own.problems(now).stream(), "key store", owner),
-                            CertificateWatch.describe(source.problems(now).stream(), "source cluster", owner),
+                            CertificateWatch.describe(source.problemsOfServers(now).stream(), "source cluster", owner),
                             Stream.ofNullable(unusable))
                     .flatMap(Function.identity())
                     .map(found -> found.with(NodeFinding.MIRROR, name))

@@ -7,6 +7,7 @@ import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.security.Certificates.Validity;
 import io.kagami.protocol.security.LoginMethod;
 import io.kagami.protocol.security.LoginReport;
 import io.kagami.protocol.security.LoginReport.Login;
@@ -233,6 +234,11 @@ public final class LoginReview {
             return Optional.of("their import is more than a day old");
         } else if (!destination.silent().isEmpty()) {
             return Optional.of("some brokers have not reported their listeners");
+        } else if (destination.offers().stream()
+                .anyMatch(offer -> offer.validity() != Validity.VALID
+                        && fitsSource(offer)
+                        && mechanisms.contains(offer.method().mechanism()))) {
+            return Optional.of("a listener has an invalid certificate, which their clients may depend on");
         }
         return mechanisms.stream()
                         .allMatch(mechanism ->
@@ -263,19 +269,15 @@ public final class LoginReview {
     }
 
     private boolean isOffered(Predicate<LoginOffer> suitable) {
-        return nodesWithout(suitable).isEmpty();
+        return nodesWithout(suitable.and(LoginOffer::mayConnect)).isEmpty();
     }
 
     /** A client keeps its listener on all brokers, so the listener that most of them have is the one that counts. */
     private List<Integer> nodesWithout(Predicate<LoginOffer> suitable) {
         Map<String, Set<Integer>> byListener = new TreeMap<>();
-        destination.offers().stream()
-                .filter(offer -> !offer.expired())
-                .filter(suitable)
-                .map(LoginOffer::method)
-                .forEach(method -> byListener
-                        .computeIfAbsent(method.listener(), name -> new HashSet<>())
-                        .add(method.node()));
+        destination.offers().stream().filter(suitable).map(LoginOffer::method).forEach(method -> byListener
+                .computeIfAbsent(method.listener(), name -> new HashSet<>())
+                .add(method.node()));
         Set<Integer> best = byListener.values().stream()
                 .max(Comparator.comparingInt(Set::size))
                 .orElse(Set.of());
@@ -283,7 +285,12 @@ public final class LoginReview {
     }
 
     private Optional<Notice> unless(Predicate<LoginOffer> suitable, Notice cause) {
-        List<Integer> lacking = nodesWithout(suitable);
+        return onNodes(nodesWithout(suitable), cause)
+                .or(() -> onNodes(
+                        nodesWithout(suitable.and(LoginOffer::mayConnect)), StatusCode.LOGIN_CERTIFICATE_INVALID.of()));
+    }
+
+    private Optional<Notice> onNodes(List<Integer> lacking, Notice cause) {
         return lacking.isEmpty()
                 ? Optional.empty()
                 : Optional.of(cause.with("nodes", lacking.size() == nodes.size() ? null : ids(lacking)));
@@ -322,11 +329,17 @@ public final class LoginReview {
         boolean all = missing.size() == known.size();
         List<LoginMethod> named =
                 missing.stream().filter(method -> all || method.authenticates()).toList();
-        return named.isEmpty()
-                ? Optional.empty()
-                : unless(offer -> offer.method().fits(named.get(0)), StatusCode.LOGIN_NOT_OFFERED.of(texts(named)))
-                        .map(notice -> FindingKind.LOGINS.of(
-                                all && !methods.isEmpty() ? Severity.ERROR : Severity.WARNING, notice));
+        // An invalid certificate also has a finding of its own, so methods that no listener has come first.
+        List<LoginMethod> absent = named.stream()
+                .filter(method ->
+                        !nodesWithout(offer -> offer.method().fits(method)).isEmpty())
+                .toList();
+        return Stream.concat(absent.stream(), named.stream())
+                .findFirst()
+                .flatMap(first ->
+                        unless(offer -> offer.method().fits(first), StatusCode.LOGIN_NOT_OFFERED.of(texts(absent))))
+                .map(notice ->
+                        FindingKind.LOGINS.of(all && !methods.isEmpty() ? Severity.ERROR : Severity.WARNING, notice));
     }
 
     private void compareSettings(LoginMethod offered, Set<Notice> warnings) {

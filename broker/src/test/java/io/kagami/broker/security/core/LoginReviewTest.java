@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.acl.SourceLogins;
 import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.security.Certificates.Validity;
 import io.kagami.protocol.security.ClientName;
 import io.kagami.protocol.security.LoginMethod;
 import io.kagami.protocol.security.LoginReport.State;
@@ -53,7 +54,7 @@ class LoginReviewTest {
 
     private static List<LoginOffer> offers(Set<String> users, List<LoginMethod> methods) {
         return methods.stream()
-                .map(method -> new LoginOffer(method, users, false))
+                .map(method -> new LoginOffer(method, users, Validity.VALID))
                 .toList();
     }
 
@@ -138,15 +139,33 @@ class LoginReviewTest {
     }
 
     @Test
-    void aListenerNeedsTheMechanismTheProtocolAndAValidCertificate() {
+    void aListenerNeedsTheMechanismAndTheProtocol() {
         for (List<LoginOffer> unfit : List.of(
                 offers(null, listener(1, "SASL_SSL", "sasl.enabled.mechanisms=OAUTHBEARER")),
-                offers(Set.of("app"), listener(1, "SASL_PLAINTEXT")),
-                List.of(new LoginOffer(ownMethod, Set.of("app"), true)))) {
+                offers(Set.of("app"), listener(1, "SASL_PLAINTEXT")))) {
             offers = unfit;
             assertLogin(State.LOCKED_OUT, StatusCode.LOGIN_NOT_OFFERED);
             assertThat(findings()).containsExactly("ERROR LOGIN_NOT_OFFERED");
         }
+    }
+
+    @Test
+    void anInvalidLeafLocksOutWithItsOwnCause() {
+        offers = List.of(new LoginOffer(ownMethod, Set.of("app"), Validity.INVALID));
+        assertLogin(State.LOCKED_OUT, StatusCode.LOGIN_CERTIFICATE_INVALID);
+        assertThat(findings()).containsExactly("ERROR LOGIN_CERTIFICATE_INVALID");
+        methods = listener(1, "SASL_SSL", "sasl.enabled.mechanisms=" + SCRAM + ",PLAIN");
+        assertThat(review().findings())
+                .extracting(finding -> finding.notice().values().get("methods"))
+                .containsExactly(methods.get(1).text());
+    }
+
+    @Test
+    void aDoubtfulCertificateOnOneBrokerNeitherProvesNorLocksOut() {
+        offers =
+                List.of(offers.get(0), new LoginOffer(listener(2, "SASL_SSL").get(0), Set.of("app"), Validity.UNKNOWN));
+        assertLogin(State.UNPROVEN, StatusCode.LOGIN_UNPROVEN);
+        assertThat(findings()).isEmpty();
     }
 
     @Test

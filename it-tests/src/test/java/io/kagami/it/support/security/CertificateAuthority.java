@@ -79,6 +79,14 @@ public final class CertificateAuthority {
         return leaf(commonName, newKeys(), Duration.ofDays(-1), hosts);
     }
 
+    public KeyMaterial crossSign(CertificateAuthority other, Duration remaining)
+            throws IOException, GeneralSecurityException {
+        return sign(
+                builder(other.name, other.keys, remaining)
+                        .addExtension(Extension.basicConstraints, true, new BasicConstraints(true)),
+                other.keys);
+    }
+
     public KeyMaterial issueEd25519(String commonName, String... hosts) throws IOException, GeneralSecurityException {
         return leaf(commonName, KeyPairGenerator.getInstance("Ed25519").generateKeyPair(), VALIDITY, hosts);
     }

@@ -39,6 +39,10 @@ public final class KeyMaterial {
                 PrivateKeyInfo.getInstance(key.getEncoded()).getPrivateKey().getOctets());
     }
 
+    public X509Certificate certificate() {
+        return certificate;
+    }
+
     public String certificatePem() throws GeneralSecurityException {
         return pem("CERTIFICATE", certificate.getEncoded());
     }
