@@ -53,8 +53,12 @@ public final class Applications {
     public record Transaction(String id, long producerId, short epoch, long firstOffset) {}
 
     public Applications(World world) {
+        this(world, world.bootstrapServers());
+    }
+
+    public Applications(World world, List<String> bootstrapServers) {
         this.world = world;
-        this.client = new Client(world, "application", Duration.ofSeconds(10));
+        this.client = new Client(world, "application", Duration.ofSeconds(10), bootstrapServers);
         this.admin = new Admin(client);
         this.records = new Records(client);
     }

@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.objectweb.asm.ClassVisitor;
 import org.objectweb.asm.FieldVisitor;
+import org.objectweb.asm.Label;
 import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
@@ -11,6 +12,8 @@ import org.objectweb.asm.Type;
 /** Inserts the calls of {@link Hooks} for each {@link Probe} and {@link Threshold}. */
 final class HookRewriter extends ClassVisitor {
     private static final String HOOKS = "io/kagami/sim/runtime/Hooks";
+
+    private static final String STORE = "io/kagami/broker/bucket/store/ObjectStore";
 
     private final String type;
     private final Map<String, Object> constants = new HashMap<>();
@@ -39,7 +42,7 @@ final class HookRewriter extends ClassVisitor {
                 method = new Constant(threshold, constants.get(threshold.name()), method);
             }
         }
-        return method;
+        return type.equals(STORE + "s") && name.equals("open") ? new Store(method) : method;
     }
 
     private static void load(MethodVisitor method, Enum<?> constant) {
@@ -84,6 +87,27 @@ final class HookRewriter extends ClassVisitor {
                 super.visitMethodInsn(Opcodes.INVOKESTATIC, HOOKS, "metadataVersion", "(I)I", false);
             }
             super.visitMethodInsn(opcode, owner, name, descriptor, isInterface);
+        }
+    }
+
+    /** Returns the simulation's object store at once, if it has one. */
+    private static final class Store extends MethodVisitor {
+        Store(MethodVisitor next) {
+            super(Opcodes.ASM9, next);
+        }
+
+        @Override
+        public void visitCode() {
+            Label original = new Label();
+            super.visitCode();
+            super.visitMethodInsn(Opcodes.INVOKESTATIC, HOOKS, "store", "()Ljava/lang/Object;", false);
+            super.visitInsn(Opcodes.DUP);
+            super.visitJumpInsn(Opcodes.IFNULL, original);
+            super.visitTypeInsn(Opcodes.CHECKCAST, STORE);
+            super.visitInsn(Opcodes.ARETURN);
+            super.visitLabel(original);
+            super.visitFrame(Opcodes.F_SAME1, 0, null, 1, new Object[] {"java/lang/Object"});
+            super.visitInsn(Opcodes.POP);
         }
     }
 

@@ -4,6 +4,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.IntUnaryOperator;
+import java.util.function.Supplier;
 
 /** The probes and thresholds of one simulation. {@link HookRewriter} makes the product call the static methods. */
 public final class Hooks {
@@ -12,6 +13,7 @@ public final class Hooks {
     private final Map<Threshold, Integer> thresholds = new EnumMap<>(Threshold.class);
 
     private IntUnaryOperator versions = IntUnaryOperator.identity();
+    private Supplier<?> stores = () -> null;
 
     Hooks() {
         // Each start of a node would otherwise allocate the full size.
@@ -31,6 +33,17 @@ public final class Hooks {
     /** The function replaces the metadata version that a starting node registers. It runs in that node's main task, and may wait. */
     public void replaceVersions(IntUnaryOperator replacement) {
         versions = replacement;
+    }
+
+    /** The supplier opens each object store instead of the product, in the calling task. */
+    public void replaceStores(Supplier<?> replacement) {
+        stores = replacement;
+    }
+
+    /** Null if the product is to open its own. */
+    public static Object store() {
+        Scheduler scheduler = Scheduler.current();
+        return scheduler == null ? null : scheduler.hooks().stores.get();
     }
 
     public static int metadataVersion(int original) {

@@ -107,6 +107,12 @@ public enum Invariant {
     SILENT_PURGE,
     /** After {@code kagami mirrors salvage}, each record that the source has beyond the stop is in a salvage file. */
     SAVED_TAIL,
+    /** Every retained or pinned point opens with the records, offsets, configs and ACLs of its time, or names what is behind. */
+    BUCKET_POINT,
+    /** No object in the bucket changes, none disappears while a point needs it, and garbage eventually does. */
+    BUCKET_OBJECTS,
+    /** A frozen cluster keeps its records, and changes nothing on the source or in the bucket. */
+    FROZEN,
     /** Once the faults have ended, the remedies that the notices name lead to a mirrored or a writable topic. */
     NO_DEAD_END
 }

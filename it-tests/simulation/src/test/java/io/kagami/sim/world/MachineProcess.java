@@ -34,6 +34,10 @@ public final class MachineProcess extends SimProcess implements Host {
         this.files = machine.mount(this);
     }
 
+    public Machine machine() {
+        return machine;
+    }
+
     public SimFileSystem files() {
         return files;
     }

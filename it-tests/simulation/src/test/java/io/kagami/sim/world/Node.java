@@ -188,7 +188,8 @@ public final class Node {
                 });
     }
 
-    private void writeConfig() {
+    /** Stores the settings in {@link #CONFIG}, as each start does. */
+    public void writeConfig() {
         try (SimFileSystem files = machine.files()) {
             Files.write(
                     files.getPath(CONFIG),

@@ -86,7 +86,8 @@ final class StepAudit {
 
     /** The controller may already have accepted a proposed member. One with other metadata or a reopened log may have lost records since its fetch. */
     private void checkIsr(ReplicaState state) {
-        if (!state.leads()) {
+        // A cluster that was recovered from a bucket has the same partition IDs.
+        if (!state.leads() || running().isEmpty()) {
             return;
         }
         BrokerAccess.Leadership leader = BrokerAccess.leadership(state);

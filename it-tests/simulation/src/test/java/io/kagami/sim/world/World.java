@@ -160,6 +160,14 @@ public final class World {
      * @param port must differ from that of any cluster that mirrors it, because all addresses are loopback addresses
      */
     public Node startOtherCluster(String clusterId, int port, Map<String, String> settings) {
+        Node node = newOtherCluster(clusterId, port, settings);
+        node.start();
+        await(START_MS, node::ready, () -> "Cluster " + clusterId + " does not start");
+        return node;
+    }
+
+    /** As {@link #startOtherCluster}, but the node is not started. */
+    public Node newOtherCluster(String clusterId, int port, Map<String, String> settings) {
         Node node = new Node(
                 1, newMachine(clusterId, "/etc", Node.DATA, Node.METADATA), scheduler, new MetadataAuditor(), steps);
         node.settings().putAll(SETTINGS);
@@ -180,8 +188,6 @@ public final class World {
                         "metadata.log.dir",
                         Node.METADATA));
         node.settings().putAll(settings);
-        node.start();
-        await(START_MS, node::ready, () -> "Cluster " + clusterId + " does not start");
         return node;
     }
 
