@@ -4,11 +4,41 @@ import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Finds and pins the points in a bucket. */
 public record Points(ObjectStore store) {
-    private static final String PINS = "pins/";
+    public static final Pattern PIN_NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
+
+    private static final String PINS = "pins";
+
+    /**
+     * A copy of a point, which never expires. Its key names the point, so that even a damaged pin tells what it protects.
+     *
+     * @param createdMs by the store's clock
+     */
+    public record Pin(String name, PointKey point, long createdMs) {
+        public String path() {
+            return pinPath(name, point);
+        }
+    }
+
+    private static String pinPath(String name, PointKey point) {
+        return PINS + "/" + name + "/" + point.path();
+    }
+
+    /** The directories that may be a cluster's. A foreign one has no points. */
+    public List<String> clusters() throws BucketException {
+        return Stream.concat(store.directories().stream(), pins().stream().map(pin -> pin.point.prefix()))
+                .filter(prefix -> !prefix.equals(PINS))
+                .distinct()
+                .sorted()
+                .toList();
+    }
 
     /** A cluster's points, oldest first. */
     public List<PointKey> list(String prefix) throws BucketException {
@@ -20,26 +50,89 @@ public record Points(ObjectStore store) {
         return points;
     }
 
-    public Point read(PointKey key) throws BucketException {
-        return Point.load(store, key.path());
+    /** As {@link #list}, with the points that only a pin keeps. */
+    public List<PointKey> available(String prefix) throws BucketException {
+        return Stream.concat(list(prefix).stream(), pins(prefix).stream().map(Pin::point))
+                .distinct()
+                .sorted(Comparator.comparingLong(PointKey::round))
+                .toList();
     }
 
-    /** A collector deletes a point before it lists the pins. So if the point still exists after this write, the collector sees the pin. */
-    public void pin(String name, Point point) throws BucketException {
-        point.store(store, PINS + name);
+    /** Reads the point, or else a pin of it. */
+    public Point read(PointKey key) throws BucketException {
         try {
-            store.read(point.key().path(), 0, ByteBuffer.allocate(1));
+            return Point.load(store, key.path());
         } catch (BucketException e) {
-            unpin(name);
+            BucketException failure = e;
+            for (Pin pin : e.isLoss() ? pinsOf(key) : List.<Pin>of()) {
+                try {
+                    return Point.load(store, pin.path());
+                } catch (BucketException next) {
+                    failure = failure.isLoss() ? next : failure;
+                }
+            }
+            throw failure;
+        }
+    }
+
+    public List<Pin> pins() throws BucketException {
+        List<Pin> pins = new ArrayList<>();
+        store.list(PINS + "/", "", entry -> {
+            String[] parts = entry.key().split("/", 3);
+            if (parts.length == 3) {
+                PointKey.parse(parts[2]).ifPresent(point -> pins.add(new Pin(parts[1], point, entry.modifiedMs())));
+            }
+            return true;
+        });
+        return pins;
+    }
+
+    public List<Pin> pins(String prefix) throws BucketException {
+        return pins().stream().filter(pin -> pin.point.prefix().equals(prefix)).toList();
+    }
+
+    private List<Pin> pinsOf(PointKey key) throws BucketException {
+        return pins().stream().filter(pin -> pin.point.equals(key)).toList();
+    }
+
+    public List<Pin> pinsNamed(String name) throws BucketException {
+        return pins().stream().filter(pin -> pin.name.equals(name)).toList();
+    }
+
+    /**
+     * A collector deletes a point before it lists the pins. So if the point or an earlier pin of it still exists after this write, the collector
+     * sees a pin.
+     */
+    public void pin(String name, Point point) throws BucketException {
+        String path = pinPath(name, point.key());
+        List<Pin> earlier = pinsOf(point.key());
+        if (earlier.stream().anyMatch(pin -> pin.name.equals(name))) {
+            return;
+        }
+        try {
+            point.store(store, path);
+            if (earlier.isEmpty() || pinsOf(point.key()).stream().noneMatch(earlier::contains)) {
+                store.read(point.key().path(), 0, ByteBuffer.allocate(1));
+            }
+        } catch (BucketException e) {
+            try {
+                store.delete(List.of(path));
+            } catch (BucketException remains) {
+                e.addSuppressed(remains);
+            }
             throw e;
         }
     }
 
     public Point pinned(String name) throws BucketException {
-        return Point.load(store, PINS + name);
+        Optional<Pin> pin = pinsNamed(name).stream().findFirst();
+        if (pin.isEmpty()) {
+            throw new BucketException(BucketException.Kind.MISSING, PINS + "/" + name, "there is no such pin");
+        }
+        return read(pin.get().point);
     }
 
     public void unpin(String name) throws BucketException {
-        store.delete(List.of(PINS + name));
+        store.delete(pinsNamed(name).stream().map(Pin::path).toList());
     }
 }
