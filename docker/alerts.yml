@@ -365,7 +365,7 @@ groups:
           severity: warning
         annotations:
           summary: "The SCRAM users from {{ $labels.source }} are more than a day old, and topics are still being mirrored."
-          remedy: "Repair the scheduled job that exports and imports the users. A password that has changed since then would fail after a failover. Do not import from a source that you have fenced."
+          remedy: "Repair the scheduled job that exports and imports the users. A password that has changed since then would fail after a failover. Do not import from a source on which you have blocked the applications."
 
       - alert: KagamiListenerCertificateExpiring
         expr: kagami_listener_certificate_expiry_timestamp_seconds - time() < 14 * 86400

@@ -16,7 +16,7 @@ public interface LocalQuotas {
     /** The number of brokers, each of which applies the quotas on its own. */
     int brokers();
 
-    /** Whether writers have begun to move from this source, so that its quotas are no longer followed. */
+    /** Whether producers have started to migrate from this source, so that its quotas are no longer followed. */
     boolean isFrozen(String source);
 
     /** Fails if the source is frozen, or a quota has another owner. A null value removes its quota. */

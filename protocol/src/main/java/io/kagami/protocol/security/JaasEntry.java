@@ -102,7 +102,7 @@ final class JaasEntry {
         if (!unread.isEmpty()) {
             throw new SecurityFault(KEY + " has " + Printable.list(unread, Printable::of, 20)
                     + ", which Kagami itself does not enforce; name the plug-in that does in " + handlerKey
-                    + ", or remove what you can do without");
+                    + ", or remove those that are not required");
         }
     }
 

@@ -239,9 +239,9 @@ public enum Remedy {
     CORRECT_CERTIFICATE_FILES("Correct the files before the node restarts"),
     NAME_ADVERTISED_HOST(
             "Add that host to the certificate's subject alternative names, or correct advertised.listeners"),
-    STOP_USER_IMPORT("Stop any scheduled import before you fence the source"),
+    STOP_USER_IMPORT("Stop any scheduled import before you revoke logins on the source"),
     UNDO_USER_IMPORT(
-            "If that was only meant to fence the source, stop the scheduled import. To undo it, import an earlier export with --force, or set the previous passwords with `kagami users create ...`"),
+            "If that was meant only for the source, stop the scheduled import. To undo it, import an earlier export with --force, or set the previous passwords with `kagami users create ...`"),
     COMPLETE_CA_CHANGE(
             "Give those nodes the new CA and their certificates from it, or put this node's previous files back. Until then, do not restart this node"),
     FREE_COORDINATOR(

@@ -326,13 +326,13 @@ public enum StatusCode {
     QUOTA_FENCES(
             "these quotas seem meant to stop clients on the source, and are not synced: {quotas}", Remedy.SET_QUOTAS),
     QUOTAS_FROZEN(
-            "quotas are not synced, because writers have begun to move to the destination: {quotas}",
+            "quotas are not synced, because producers have started to migrate to the destination: {quotas}",
             Remedy.SET_QUOTAS),
     QUOTAS_PER_BROKER(
             "quotas apply per broker, and the source has {source} brokers but the destination {destination}, so equal quotas allow {percent}% of the total rate",
             Remedy.SET_QUOTAS),
     USER_IMPORT_COPIES_FENCES(
-            "users are imported, so deleting them or changing their passwords on the source would also lock them out here",
+            "users are imported, so deleting them or changing their passwords on the source would also lock them out of the destination",
             Remedy.STOP_USER_IMPORT),
     USER_IMPORT_REVOKES(
             "this cluster serves applications, and the import changes or deletes these logins: {users}",

@@ -204,7 +204,7 @@ public sealed interface SecurityChange extends ClusterRecord {
      * @param source the cluster ID
      */
     record QuotasSynced(String source, List<QuotasChanged> quotas) implements SecurityChange {
-        /** Whether writers have begun to move from the source. Operators then throttle them there, or dismantle it. */
+        /** Whether producers have started to migrate from the source. Operators then throttle them there, or dismantle it. */
         public static boolean isFrozen(ClusterImage image, String source) {
             Set<String> mirrors = mirrorsOf(image, source);
             return mirrors.stream()

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Warns that an import can lock out the applications that have moved here. A fence on the source looks like a revocation, and a revocation must
- * not be held back, so the import still applies.
+ * Warns that an import can lock out the applications that have migrated. Blocking a user on the source looks like a revocation, and a
+ * revocation must not be held back, so the import still applies.
  */
 public final class ImportWarnings {
     private static final int NAMES_SHOWN = 10;

@@ -179,7 +179,7 @@ final class WaitingShareFetch {
         }
     }
 
-    /** Locked records must be sent, so the quota decides before the first lock of each look. The rest of the response is charged afterwards. */
+    /** Locked records must be sent, so each fetch attempt checks the quota before it locks any. The rest of the response is charged afterwards. */
     private boolean admit(int foundBytes) {
         admitted = admitted || quota.test(foundBytes);
         withheld = !admitted;
