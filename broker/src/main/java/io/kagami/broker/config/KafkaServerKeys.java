@@ -90,26 +90,20 @@ final class KafkaServerKeys {
         };
     }
 
-    /** Whether a class is named, and is not one of Kafka's whose behavior is built in. */
-    static boolean isPlugin(String className) {
-        return !className.isEmpty()
-                && !className.matches("org\\.apache\\.kafka\\..*\\.(Default(SslEngineFactory|KafkaPrincipalBuilder)"
-                        + "|(OAuthBearerValidator|PlainServer)CallbackHandler|(Broker|Default)JwtValidator)");
-    }
-
     /** Whether the key names a plug-in, with or without a prefix. */
     static boolean namesPlugin(Map<String, String> file, String key) {
-        return file.entrySet().stream().anyMatch(entry -> entry.getKey().endsWith(key) && isPlugin(entry.getValue()));
+        return file.entrySet().stream()
+                .anyMatch(entry -> entry.getKey().endsWith(key) && LoginPlugins.isPlugin(entry.getValue()));
     }
 
     /** Refuses the plug-ins that a listener would not run. The other unread TLS and SASL keys tune a broker as the client of another. */
     static Optional<String> pluginRefusal(ListenerKey.Name name, String value) {
-        if (!isPlugin(value)) {
+        if (!LoginPlugins.isPlugin(value)) {
             return Optional.empty();
         }
         return switch (name.key()) {
             case "ssl.engine.factory.class" ->
-                Optional.of(SECURITY + "Kagami runs no TLS plug-ins. Remove it only if you can do without its checks");
+                Optional.of(SECURITY + "Kagami runs no TLS plug-ins. Remove it only if its checks are not required");
             case "sasl.oauthbearer.jwt.validator.class" ->
                 Optional.of(
                         SECURITY + "Kagami runs no validator plug-ins. Make its checks in a " + LoginPlugins.HANDLER);

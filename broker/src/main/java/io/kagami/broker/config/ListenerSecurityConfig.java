@@ -127,12 +127,12 @@ public final class ListenerSecurityConfig {
 
     /** The plug-in that verifies the logins of a mechanism. */
     public Optional<String> handlerClass(String mechanism) {
-        return Optional.of(value(mechanism, LoginPlugins.HANDLER)).filter(KafkaServerKeys::isPlugin);
+        return Optional.of(value(mechanism, LoginPlugins.HANDLER)).filter(LoginPlugins::isPlugin);
     }
 
     /** The plug-in that builds principals. */
     public Optional<String> builderClass() {
-        return Optional.of(value(null, LoginPlugins.BUILDER)).filter(KafkaServerKeys::isPlugin);
+        return Optional.of(value(null, LoginPlugins.BUILDER)).filter(LoginPlugins::isPlugin);
     }
 
     /** All settings without their prefix. The mechanism is null for a principal builder. */

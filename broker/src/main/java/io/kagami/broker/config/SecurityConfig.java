@@ -156,7 +156,7 @@ public record SecurityConfig(
         }
         return Stream.concat(listeners.stream(), controller.stream())
                 .filter(listener -> (listener.isSecured()
-                                || (name.key().equals(LoginPlugins.BUILDER) && KafkaServerKeys.isPlugin(value)))
+                                || (name.key().equals(LoginPlugins.BUILDER) && LoginPlugins.isPlugin(value)))
                         && name.isTlsOrSasl()
                         && (name.listener() == null || listener.name().equalsIgnoreCase(name.listener())))
                 .filter(listener -> name.definition().isEmpty()

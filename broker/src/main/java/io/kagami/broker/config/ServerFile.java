@@ -45,6 +45,7 @@ public final class ServerFile {
             "log.flush.scheduler.interval.ms", new Synonym(BrokerKey.FLUSH_MS, 1));
 
     private final PropertiesFile file;
+    private final List<ListenerSecurityConfig> knownListeners;
     private final Map<String, Entry> entries = new LinkedHashMap<>();
     private final List<String> ignored = new ArrayList<>();
     private final List<String> errors = new ArrayList<>();
@@ -56,6 +57,7 @@ public final class ServerFile {
      */
     public ServerFile(PropertiesFile file, Set<String> variables) {
         this.file = file;
+        knownListeners = listeners();
         warnings = new ArrayList<>(file.warnings());
         errors.addAll(file.unresolved());
         file.values().forEach(this::review);
@@ -269,7 +271,7 @@ public final class ServerFile {
             Optional.ofNullable(rule.violation(rule.normalize(value)))
                     .ifPresent(violation -> refuseValue(key, violation));
             KafkaServerKeys.pluginRefusal(name, value).ifPresent(reason -> errors.add(subject(key) + reason));
-            UnenforcedKeys.warning(name, value, listeners(), isOnlyController())
+            UnenforcedKeys.warning(name, value, knownListeners, isOnlyController())
                     .ifPresent(reason -> warnings.add(subject(key) + reason));
             entries.put(
                     name.toString(),

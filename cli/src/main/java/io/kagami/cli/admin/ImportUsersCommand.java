@@ -5,6 +5,7 @@ import io.kagami.cli.users.InputOptions;
 import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.NoticeJson;
+import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Unanswered;
 import io.kagami.cli.wire.Wire;
@@ -147,8 +148,8 @@ final class ImportUsersCommand extends AdminCommand {
     }
 
     static String summary(SourceUsers input) {
-        return input.users().size() + (input.users().size() == 1 ? " user of " : " users of ")
-                + Printable.of(input.source()) + ", as of " + Instant.ofEpochSecond(input.asOfMs() / 1000);
+        return Numbers.of(input.users().size(), "user") + " of " + Printable.of(input.source()) + ", as of "
+                + Instant.ofEpochSecond(input.asOfMs() / 1000);
     }
 
     private String label(Outcome outcome) {

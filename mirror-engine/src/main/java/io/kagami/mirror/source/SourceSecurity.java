@@ -13,6 +13,7 @@ import io.kagami.protocol.client.admin.ConfigEntry;
 import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.client.admin.SecurityCalls;
 import io.kagami.protocol.security.LoginMethod;
+import io.kagami.protocol.security.LoginPlugins;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -55,15 +56,12 @@ public record SourceSecurity(SourceCluster source) {
         source.metadata(
                 List.of(),
                 verified -> source.sendToAny(
-                        ClientQuota.describeAll(),
-                        result -> {
-                            if (result.ok()) {
-                                ok.accept(new Quotas(
-                                        verified.clusterId(), verified.nodes().size(), result.value()));
-                            } else {
-                                failed.accept(result.error().exception());
-                            }
-                        },
+                        SecurityCalls.describeQuotas(),
+                        result -> unwrap(
+                                result,
+                                values -> ok.accept(new Quotas(
+                                        verified.clusterId(), verified.nodes().size(), values)),
+                                failed),
                         failed),
                 failed);
     }
@@ -77,13 +75,7 @@ public record SourceSecurity(SourceCluster source) {
         }
         source.sendToAny(
                 SecurityCalls.acceptsCidrRanges(),
-                result -> {
-                    if (result.ok()) {
-                        ok.accept(SourceAcls.of(clusterId, listing, result.value()));
-                    } else {
-                        failed.accept(result.error().exception());
-                    }
-                },
+                result -> unwrap(result, accepts -> ok.accept(SourceAcls.of(clusterId, listing, accepts)), failed),
                 failed);
     }
 
@@ -132,7 +124,7 @@ public record SourceSecurity(SourceCluster source) {
     private static List<LoginMethod> methods(int node, List<ConfigEntry> configs) {
         Map<String, String> values = ConfigEntry.values(configs);
         for (ConfigEntry config : configs) {
-            if (config.sensitive() && config.name().endsWith(LoginMethod.HANDLER)) {
+            if (config.sensitive() && config.name().endsWith(LoginPlugins.HANDLER)) {
                 values.put(config.name(), "hidden");
             } else if (config.sensitive() && config.name().endsWith("sasl.enabled.mechanisms")) {
                 return List.of();

@@ -1,5 +1,8 @@
 package io.kagami.protocol.security;
 
+import static io.kagami.protocol.security.LoginPlugins.BUILDER;
+import static io.kagami.protocol.security.LoginPlugins.HANDLER;
+
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -25,8 +28,6 @@ public record LoginMethod(
         int node, String listener, String address, String protocol, String mechanism, Map<String, String> settings) {
     public static final String CERTIFICATE = "a certificate";
     public static final String ANONYMOUS = "no login";
-    public static final String HANDLER = "sasl.server.callback.handler.class";
-    public static final String BUILDER = "principal.builder.class";
 
     private static final Map<String, String> NAMING_KEYS = Map.of(
             CERTIFICATE,
@@ -153,9 +154,10 @@ public record LoginMethod(
             if (protocol.equals("SASL_SSL") && "required".equalsIgnoreCase(prefixed(ServerTls.CLIENT_AUTH))) {
                 settings.put(ServerTls.CLIENT_AUTH, "required");
             }
-            settings.values()
-                    .removeIf(
-                            value -> DEFAULTS.contains(value) || value.startsWith("org.apache.kafka.common.security."));
+            settings.entrySet()
+                    .removeIf(setting -> setting.getKey().endsWith(".class")
+                            ? !LoginPlugins.isPlugin(setting.getValue())
+                            : DEFAULTS.contains(setting.getValue()));
             return settings;
         }
     }

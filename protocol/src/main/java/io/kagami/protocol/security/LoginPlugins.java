@@ -47,6 +47,13 @@ public final class LoginPlugins {
         this.ownConfigs = ownConfigs;
     }
 
+    /** Whether a class is named, and is not one of Kafka's whose behavior is built in. */
+    public static boolean isPlugin(String className) {
+        return !className.isEmpty()
+                && !className.matches("org\\.apache\\.kafka\\..*\\.(Default(SslEngineFactory|KafkaPrincipalBuilder)"
+                        + "|(OAuthBearerValidator|PlainServer)CallbackHandler|(Broker|Default)JwtValidator)");
+    }
+
     /** The context class loader for threads that call a plug-in. */
     public ClassLoader classLoader() {
         return policy.plugins();

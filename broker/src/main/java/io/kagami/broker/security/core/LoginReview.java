@@ -9,6 +9,7 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.security.Certificates.Validity;
 import io.kagami.protocol.security.LoginMethod;
+import io.kagami.protocol.security.LoginPlugins;
 import io.kagami.protocol.security.LoginReport;
 import io.kagami.protocol.security.LoginReport.Login;
 import io.kagami.protocol.security.LoginReport.State;
@@ -347,7 +348,7 @@ public final class LoginReview {
         Set<String> keys = new TreeSet<>(offered.settings().keySet());
         same.forEach(method -> keys.addAll(method.settings().keySet()));
         // Kafka may hide its class.
-        keys.remove(LoginMethod.HANDLER);
+        keys.remove(LoginPlugins.HANDLER);
         for (String key : keys) {
             String value = offered.settings().getOrDefault(key, "DEFAULT");
             List<String> onSource = same.stream()

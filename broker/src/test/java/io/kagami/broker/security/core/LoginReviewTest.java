@@ -8,6 +8,7 @@ import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.security.Certificates.Validity;
 import io.kagami.protocol.security.ClientName;
 import io.kagami.protocol.security.LoginMethod;
+import io.kagami.protocol.security.LoginPlugins;
 import io.kagami.protocol.security.LoginReport.State;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -205,13 +206,13 @@ class LoginReviewTest {
         assertLogin(State.LOCKED_OUT, StatusCode.LOGIN_IMPOSSIBLE);
         offers = offers(
                 null,
-                listener(1, "SASL_SSL", "sasl.enabled.mechanisms=PLAIN", "plain." + LoginMethod.HANDLER + "=x.Ldap"));
+                listener(1, "SASL_SSL", "sasl.enabled.mechanisms=PLAIN", "plain." + LoginPlugins.HANDLER + "=x.Ldap"));
         assertLogin(State.UNPROVEN, StatusCode.LOGIN_UNPROVEN);
     }
 
     @Test
     void anImportProvesNothingIfEitherClusterHasAHandler() {
-        List<LoginMethod> handled = listener(1, "SASL_SSL", "scram-sha-512." + LoginMethod.HANDLER + "=x.Vault");
+        List<LoginMethod> handled = listener(1, "SASL_SSL", "scram-sha-512." + LoginPlugins.HANDLER + "=x.Vault");
         methods = handled;
         assertLogin(State.UNPROVEN, StatusCode.LOGIN_UNPROVEN);
         methods = List.of(ownMethod);
@@ -236,7 +237,7 @@ class LoginReviewTest {
     @Test
     void onlyABuilderOnBothClustersExplainsAPrincipalWithoutACredential() {
         String plain = "sasl.enabled.mechanisms=PLAIN";
-        List<LoginMethod> built = listener(1, "SASL_SSL", plain, LoginMethod.BUILDER + "=x.Teams");
+        List<LoginMethod> built = listener(1, "SASL_SSL", plain, LoginPlugins.BUILDER + "=x.Teams");
         users = Map.of();
         methods = listener(1, "SASL_SSL", plain);
         offers = offers(Set.of("other"), built);

@@ -115,7 +115,11 @@ public final class CheckAction extends MirrorAction {
     }
 
     private List<ClientTrial.Outcome> tryClients(
-            Wire wire, LoginReport report, boolean failedOver, Map<String, ClientConfig> clients) {
+            Wire wire,
+            LoginReport report,
+            MirrorDescription described,
+            boolean failedOver,
+            Map<String, ClientConfig> clients) {
         if (report == null) {
             throw new Refused(
                     "--as needs a topic of the mirror, and the release of this CLI on every node. Repeat the check without it.");
@@ -125,7 +129,6 @@ public final class CheckAction extends MirrorAction {
         require(
                 listener == null || listeners.stream().anyMatch(listener::equalsIgnoreCase),
                 "--listener must be one of " + String.join(", ", listeners));
-        MirrorDescription described = describe(wire);
         Set<Integer> brokers = new TreeSet<>(wire.metadata(List.of()).nodes().keySet());
         report.methods().forEach(method -> brokers.add(method.node()));
         List<String> topics = TopicSummary.mirrored(described).stream()
@@ -148,10 +151,9 @@ public final class CheckAction extends MirrorAction {
         return maxLagSeconds == null ? MAX_LAG_DEFAULT_S : maxLagSeconds;
     }
 
-    private Answer answer(CheckClusterMirrorResponse checked) {
+    private Answer answer(CheckClusterMirrorResponse checked, Optional<MirrorDescription> described) {
         CheckScreen check = new CheckScreen(checked);
         List<String> name = List.of(mirror);
-        Optional<MirrorDescription> described = lookUp(this::describe);
         if (checked.topics() == 0
                 && described
                         .filter(each -> new MirrorSummary(each).hasFailedOver())
@@ -191,10 +193,11 @@ public final class CheckAction extends MirrorAction {
                         maxLagMs),
                 CheckClusterMirrorResponse.class);
         wire.check(checked.errorCode(), checked.errorMessage(), "Cannot check mirror " + request.mirror());
+        MirrorDescription described = clients.isEmpty() ? null : describe(wire);
         boolean failedOver =
-                !clients.isEmpty() && checked.topics() == 0 && new MirrorSummary(describe(wire)).hasFailedOver();
+                !clients.isEmpty() && checked.topics() == 0 && new MirrorSummary(described).hasFailedOver();
         List<ClientTrial.Outcome> tried =
-                clients.isEmpty() ? List.of() : tryClients(wire, checked.logins(), failedOver, clients);
+                clients.isEmpty() ? List.of() : tryClients(wire, checked.logins(), described, failedOver, clients);
         if (!tried.isEmpty()) {
             checked = checked.withLogins(
                     checked.logins()
@@ -211,7 +214,8 @@ public final class CheckAction extends MirrorAction {
                 ? tried.stream().allMatch(outcome -> outcome.login().state() == LoginReport.State.PROVEN)
                 : ready;
         if (isConcise()) {
-            print(answer(checked).lines(0));
+            print(answer(checked, clients.isEmpty() ? lookUp(this::describe) : Optional.of(described))
+                    .lines(0));
             return passed ? ExitCode.DONE : ExitCode.FAILED;
         }
         List<String> lines = new ArrayList<>();

@@ -6,11 +6,14 @@ import io.kagami.protocol.acl.AclFilter;
 import io.kagami.protocol.acl.AclMessages;
 import io.kagami.protocol.security.ScramCredentials;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
@@ -26,6 +29,8 @@ import org.apache.kafka.common.message.DeleteAclsRequestData;
 import org.apache.kafka.common.message.DeleteAclsResponseData;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
+import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
+import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.EndTxnRequestData;
@@ -33,7 +38,7 @@ import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.PatternType;
 
-/** Lists and changes ACLs and SCRAM users. */
+/** Lists and changes ACLs and SCRAM users, and lists client quotas. */
 public final class SecurityCalls {
     /** The level of 4.4-IV1, from which Kafka accepts CIDR ranges in ACLs (KIP-1276). */
     private static final short CIDR_METADATA_VERSION = 32;
@@ -69,6 +74,25 @@ public final class SecurityCalls {
                     };
             return Result.of(failure.code(), null, () -> error != Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
         });
+    }
+
+    /** Lists all quotas. It needs DESCRIBE_CONFIGS on the cluster, and Kafka 2.6. */
+    public static Call<Result<Map<ClientQuota, Double>>> describeQuotas() {
+        return Call.of(
+                new DescribeClientQuotasRequestData(),
+                DescribeClientQuotasResponseData.class,
+                response -> Result.of(response.errorCode(), response.errorMessage(), () -> quotasOf(response)));
+    }
+
+    private static Map<ClientQuota, Double> quotasOf(DescribeClientQuotasResponseData response) {
+        Map<ClientQuota, Double> values = new HashMap<>();
+        Stream.ofNullable(response.entries()).flatMap(List::stream).forEach(entry -> {
+            Map<String, String> entity = new HashMap<>();
+            entry.entity()
+                    .forEach(part -> entity.put(part.entityType(), Objects.requireNonNullElse(part.entityName(), "")));
+            entry.values().forEach(value -> values.put(new ClientQuota(entity, value.key()), value.value()));
+        });
+        return values;
     }
 
     /** @param type a resource type, or {@link AclFilter#ANY_TYPE} */
