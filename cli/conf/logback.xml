@@ -15,6 +15,9 @@
   <logger name="org.apache.kafka" level="WARN"/>
   <!-- These classes log tokens and token server responses. Kagami reports their errors itself, without secrets. -->
   <logger name="org.apache.kafka.common.security" level="OFF"/>
+  <!-- These log session tokens and the contents of objects. -->
+  <logger name="software.amazon.awssdk" level="OFF"/>
+  <logger name="org.apache.hc" level="OFF"/>
   <root level="INFO">
     <appender-ref ref="STDOUT"/>
   </root>

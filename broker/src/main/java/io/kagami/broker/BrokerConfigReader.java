@@ -8,6 +8,7 @@ import io.kagami.broker.BrokerConfig.Mirroring;
 import io.kagami.broker.BrokerConfig.Transactions;
 import io.kagami.broker.api.BrokerSetting;
 import io.kagami.broker.config.BrokerKey;
+import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.config.ClusterConfigReader;
 import io.kagami.broker.config.ConfigOverride;
 import io.kagami.broker.config.FoundingCheck;
@@ -144,6 +145,7 @@ public final class BrokerConfigReader {
             }
         }
         retentionMs().ifPresent(ms -> topicDefaults.put("retention.ms", Long.toString(ms)));
+        checkBucket();
         return new BrokerConfig(
                 integer(BrokerKey.NODE_ID),
                 emptyToNull(text(BrokerKey.CLUSTER_ID)),
@@ -179,6 +181,13 @@ public final class BrokerConfigReader {
                 running == null ? shown() : running.shown(),
                 running == null ? cluster.read(addresses, listeners) : cluster.update(running.cluster()),
                 List.copyOf(warnings));
+    }
+
+    private void checkBucket() {
+        if (BucketConfig.read(this::text, this::fault).isEmpty()
+                && !(text(BrokerKey.BUCKET_ENDPOINT) + text(BrokerKey.BUCKET_CREDENTIALS)).isEmpty()) {
+            warnings.add("bucket.url is not set, so the other bucket keys have no effect and nothing is backed up");
+        }
     }
 
     private List<Path> logDirs() {

@@ -248,6 +248,43 @@ public enum BrokerKey {
             longs(ScrubRequest.BYTES_PER_SECOND_MIN),
             Update.DYNAMIC,
             "Limit on the read rate of the scrub. Each segment counts as 128 KiB more than its size."),
+    BUCKET_URL(
+            "bucket.url",
+            "",
+            any(ConfigDef.Type.STRING),
+            Update.READ_ONLY,
+            "Location of the continuous backup: s3://BUCKET/PREFIX, or file:/DIRECTORY for an existing directory that all brokers share. If unset, there is no backup."),
+    BUCKET_ENDPOINT(
+            "bucket.endpoint",
+            "",
+            any(ConfigDef.Type.STRING),
+            Update.READ_ONLY,
+            "URL of an S3-compatible server. If unset, Amazon S3 is used."),
+    BUCKET_REGION("bucket.region", "us-east-1", any(ConfigDef.Type.STRING), Update.READ_ONLY, "Region of the bucket."),
+    BUCKET_PATH_STYLE(
+            "bucket.path.style",
+            "auto",
+            ValueRule.oneOf("auto", "true", "false"),
+            Update.READ_ONLY,
+            "Whether requests name the bucket in the path instead of the host name. With auto, they do if bucket.endpoint is set."),
+    BUCKET_CREDENTIALS(
+            "bucket.credentials",
+            "",
+            any(ConfigDef.Type.STRING),
+            Update.READ_ONLY,
+            "Absolute path of an AWS credentials file, whose changes need no restart, or chain for the AWS SDK's default provider chain. Required for S3."),
+    BUCKET_INTERVAL(
+            "bucket.interval.ms",
+            "30000",
+            longs(100, 86_400_000),
+            Update.READ_ONLY,
+            "Interval at which a recovery point is stored in the bucket."),
+    BUCKET_HISTORY(
+            "bucket.history.ms",
+            "259200000",
+            longs(1_000, 3_153_600_000_000L),
+            Update.READ_ONLY,
+            "Time for which recovery points are kept."),
     METADATA_LOG_DIR(
             "metadata.log.dir",
             "",
