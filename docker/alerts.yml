@@ -5,6 +5,7 @@ groups:
       - alert: KagamiSourceDown
         expr: |
           min by (job, mirror) (kagami_mirror_source_up) == 0
+          unless on (job) kagami_frozen == 1
           and on (job, mirror) sum by (job, mirror) (kagami_mirror_partitions{state!="STOPPED"}) > 0
         for: 1m
         labels:
@@ -14,7 +15,7 @@ groups:
           remedy: "Read the connection fault in kagami mirrors describe -- {{ $labels.mirror }}. If the source is lost, follow docs/mirror/failover-runbook.md."
 
       - alert: KagamiMirrorBehind
-        expr: max by (job, mirror) (kagami_mirror_caught_up_age_seconds) > 120
+        expr: max by (job, mirror) (kagami_mirror_caught_up_age_seconds) > 120 unless on (job) kagami_frozen == 1
         for: 5m
         labels:
           severity: warning
@@ -99,7 +100,7 @@ groups:
           remedy: "Read the reason in kagami mirrors describe -- {{ $labels.mirror }}, and look it up in docs/reference/status-codes.md."
 
       - alert: KagamiCutOld
-        expr: max by (job, mirror) (kagami_mirror_cut_age_seconds > 60)
+        expr: max by (job, mirror) (kagami_mirror_cut_age_seconds > 60) unless on (job) kagami_frozen == 1
         for: 5m
         labels:
           severity: warning
@@ -140,6 +141,24 @@ groups:
         annotations:
           summary: "The source of mirror {{ $labels.mirror }} has up to {{ $value }} records of stopped topics that the destination lacks."
           remedy: "Unless this is a drill, stop the source's producers and save the records with kagami mirrors salvage --topics all -- {{ $labels.mirror }}"
+
+      - alert: KagamiClusterFrozen
+        expr: max by (job) (kagami_frozen) == 1 unless on (job) kagami_frozen_writable_topics > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The cluster is frozen at a recovery point, and mirrors nothing."
+          remedy: "If it should be the standby, run kagami bucket take-over. After a drill, stop it."
+
+      - alert: KagamiFrozenClusterWritable
+        expr: max by (job) (kagami_frozen_writable_topics) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A frozen cluster has {{ $value }} writable topics without retention, compaction or backup."
+          remedy: "If applications stay on it, run kagami bucket take-over. After a drill, stop it."
 
       - alert: KagamiForwardingUnavailable
         expr: sum by (job, mirror) (kagami_mirror_forward_unavailable_partitions) > 0

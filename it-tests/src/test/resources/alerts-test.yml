@@ -126,6 +126,25 @@ tests:
         eval_time: 4m
         exp_samples: []
 
+  - name: a frozen cluster reports no outage, and fails over at minute 10
+    interval: 1m
+    input_series:
+      - {series: 'kagami_frozen{job="kagami"}', values: 1x16}
+      - {series: 'kagami_frozen_writable_topics{job="kagami"}', values: 0x9 2x6}
+      - {series: 'kagami_mirror_source_up{job="kagami", mirror="m"}', values: 0x16}
+      - {series: 'kagami_mirror_partitions{job="kagami", mirror="m", state="MIRRORING"}', values: 3x16}
+      - {series: 'kagami_mirror_caught_up_age_seconds{job="kagami", mirror="m"}', values: 900+60x16}
+      - {series: 'kagami_mirror_cut_age_seconds{job="kagami", mirror="m"}', values: 900+60x16}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="KagamiClusterFrozen"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="KagamiFrozenClusterWritable"}', value: 1}
+
   - name: one cut is lost at minute 2, and another stops advancing
     interval: 1m
     input_series:

@@ -421,7 +421,7 @@ public final class Broker implements AutoCloseable {
         AwakeTime time = new AwakeTime(Platform::nanoTime);
         // on a thread that hears the clients whose deadlines it is for
         server.io().scheduleWithFixedDelay(time::look, AwakeTime.LOOK_MS, AwakeTime.LOOK_MS, TimeUnit.MILLISECONDS);
-        return new Clocks(clock, new SettledClock(clock, Platform::nanoTime), time);
+        return new Clocks(clock, new SettledClock(clock, Platform::nanoTime).unless(live::isFrozen), time);
     }
 
     /** Real addresses by listener name. */

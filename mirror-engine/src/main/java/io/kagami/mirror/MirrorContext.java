@@ -25,6 +25,8 @@ import io.kagami.mirror.ports.LocalPushes;
 import io.kagami.mirror.ports.LossLedger;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.protocol.Errors;
 
 /** What all components of one mirror share. It gives no access to logs or partition states; {@link LeaderContext} does. */
 public sealed class MirrorContext permits LeaderContext {
@@ -134,6 +137,23 @@ public sealed class MirrorContext permits LeaderContext {
         return IntStream.range(0, topic.partitions())
                 .mapToObj(number -> new MirrorPartition(name, topic.name(), topic.topicId(), number))
                 .toList();
+    }
+
+    /** Whether the cluster keeps the state of a recovery point. Only a push can then reach the source. */
+    public boolean isFrozen() {
+        return settings.frozenAt().isPresent();
+    }
+
+    /** Empty unless the cluster is frozen. */
+    public Optional<Notice> frozen() {
+        return settings.frozenAt().map(StatusCode.CLUSTER_FROZEN::of);
+    }
+
+    /** @throws LocalCluster.Refused with the remedy */
+    public void refuseIfFrozen() {
+        frozen().ifPresent(cause -> {
+            throw new LocalCluster.Refused(Errors.POLICY_VIOLATION.code(), cause.text());
+        });
     }
 
     public MirrorConfig config() {

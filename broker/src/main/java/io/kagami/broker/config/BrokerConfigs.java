@@ -7,6 +7,7 @@ import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.MetadataErrors;
 import io.kagami.broker.metadata.core.ConfigRecord.BrokerConfigChanged;
 import io.kagami.broker.metadata.core.Refusal;
+import io.kagami.protocol.status.FrozenMark;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -49,6 +50,7 @@ public final class BrokerConfigs {
         this.context = context;
         this.settings = new HashMap<>(KafkaDynamicConfigs.SETTINGS);
         settings.putAll(context.brokerConfigs());
+        settings.put(FrozenMark.KEY, new BrokerSetting(null, null, ConfigDef.Type.STRING, null, true));
     }
 
     /** @param now what is set of this broker, or of all */
@@ -104,7 +106,8 @@ public final class BrokerConfigs {
         }
         DescribeConfigsResult result = new DescribeConfigsResult();
         all.forEach((key, config) -> {
-            if (wanted == null || wanted.contains(key)) {
+            // A tool that deletes the configs that it does not manage must not end a freeze.
+            if (wanted == null ? !key.equals(FrozenMark.KEY) : wanted.contains(key)) {
                 result.configs()
                         .add(config.setDocumentation(docs ? config.documentation() : null)
                                 .setSynonyms(synonyms ? config.synonyms() : List.of()));
@@ -195,7 +198,10 @@ public final class BrokerConfigs {
         Map<String, String> changes = new HashMap<>();
         Refusal refusal = unknown(name, "Node", ",");
         if (refusal == null) {
-            Map<String, String> now = cluster.image().brokerConfigs().getOrDefault(name, Map.of());
+            Map<String, String> now =
+                    new HashMap<>(cluster.image().brokerConfigs().getOrDefault(name, Map.of()));
+            // AlterConfigs would otherwise remove the mark with all other configs that it omits.
+            now.remove(FrozenMark.KEY);
             refusal = wanted.collect(new BrokerKeys(settings, now), now, changes)
                     .or(() -> clusterWideOnly(name, changes))
                     .or(() -> newValueProblem(now, changes))

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +36,14 @@ public final class SettledClock implements InstantSource {
         this.nanoTime = nanoTime;
         this.originNanos = nanoTime.getAsLong();
         this.aheadMs = wall.millis() - elapsedMs();
+    }
+
+    /** A view that shows the epoch while the cluster is frozen, so that nothing is old enough to expire. */
+    public InstantSource unless(BooleanSupplier frozen) {
+        return () -> {
+            Instant now = instant();
+            return frozen.getAsBoolean() ? Instant.EPOCH : now;
+        };
     }
 
     private long elapsedMs() {

@@ -1,6 +1,7 @@
 package io.kagami.broker.partition;
 
 import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.Freeze;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.LogUpkeep.Phases;
 import io.kagami.log.core.Hold;
@@ -50,6 +51,7 @@ final class RemovalHolds {
                 heldFromClients(partition).any() ? partition.view().startOffset() : NONE;
             case LAST_COPY_CLEANUP ->
                 heldAfterStop(partition).any() ? partition.view().startOffset() : NONE;
+            case FROZEN -> Freeze.isFrozen(image.get()) ? partition.view().startOffset() : NONE;
             case PUSH -> pushedEnd(partition);
             case FOLLOWERS -> partition.role().removalBound();
         };

@@ -155,7 +155,7 @@ public final class BrokerOptions {
     public LogOptions logOptions(String topic, Map<String, String> overrides) {
         BrokerConfig now = live.now();
         return TopicConfigs.logOptions(overrides, OwnTopics.defaults(topic, now.topicDefaults()))
-                .withProducerExpiryMs(now.producerExpiryMs());
+                .withProducerExpiryMs(live.isFrozen() ? Long.MAX_VALUE : now.producerExpiryMs());
     }
 
     public static ConnectionLimits.Limits connectionLimits(BrokerConfig.Connections wanted) {

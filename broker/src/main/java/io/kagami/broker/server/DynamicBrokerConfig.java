@@ -8,8 +8,10 @@ import io.kagami.broker.config.DynamicConfigValidator;
 import io.kagami.broker.config.KafkaDynamicConfigs;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.Freeze;
 import io.kagami.broker.network.SocketServer;
 import io.kagami.broker.storage.scrub.ScrubLoop;
+import io.kagami.protocol.status.FrozenMark;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -30,6 +32,7 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
     private final List<Consumer<BrokerConfig>> followers = new ArrayList<>();
     private volatile Map<String, String> changed = Map.of();
     private volatile BrokerConfig now;
+    private volatile boolean frozen;
     /** The dynamic keys that {@link #now} reflects. */
     private volatile Set<String> applied = Set.of();
 
@@ -40,6 +43,11 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
 
     public BrokerConfig now() {
         return now;
+    }
+
+    /** See {@link Freeze}. */
+    public boolean isFrozen() {
+        return frozen;
     }
 
     /** What all logs on their way to another data directory together may copy; 0 holds them up. No key of the file, as in Apache Kafka. */
@@ -87,6 +95,8 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
                 new HashMap<>(image.brokerConfigs().getOrDefault(ClusterImage.ALL_BROKERS, Map.of()));
         wanted.putAll(image.brokerConfigs().getOrDefault(Integer.toString(file.nodeId()), Map.of()));
         wanted.keySet().removeAll(file.ignoredChanges());
+        wanted.remove(FrozenMark.KEY);
+        frozen = Freeze.isFrozen(image);
         if (wanted.equals(changed)) {
             return;
         }
@@ -140,7 +150,9 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
 
     @Override
     public Optional<String> newValueProblem(String key) {
-        return file.security().listenerPrefixRefusal(key);
+        return key.equals(FrozenMark.KEY)
+                ? Optional.of(key + " is set only by a recovery from a bucket. To stop mirroring, pause the topics.")
+                : file.security().listenerPrefixRefusal(key);
     }
 
     /** @param row null for a key that is not in the table: as with Kafka it may be set, and nothing comes of it */

@@ -20,6 +20,8 @@ public enum Hold {
     LAST_COPY,
     /** Neither new writes nor a changed broker default may make retention or compaction remove the held records of such a topic. */
     LAST_COPY_CLEANUP,
+    /** A frozen cluster keeps the records of its recovery point. */
+    FROZEN,
     /** The target of a push has not confirmed these records, and could miss a tombstone. */
     PUSH,
     /** A follower has not fetched these tombstones and transaction markers. */

@@ -31,6 +31,7 @@ public record Removal(Reason reason, Shape shape, long offset, long announcedEnd
                 Hold.UNCOMMITTED,
                 Hold.ALIGNMENT,
                 Hold.CONFIGS,
+                Hold.FROZEN,
                 Hold.CUT_RECORDS,
                 Hold.LAST_COPY_CLEANUP),
         COMPACTION(
@@ -38,6 +39,7 @@ public record Removal(Reason reason, Shape shape, long offset, long announcedEnd
                 Hold.UNCOMMITTED,
                 Hold.ALIGNMENT,
                 Hold.CONFIGS,
+                Hold.FROZEN,
                 Hold.BEYOND_CUT,
                 Hold.PUSH,
                 Hold.LAST_COPY_CLEANUP),

@@ -1,9 +1,13 @@
 package io.kagami.mirror.config;
 
+import java.time.Instant;
+import java.util.Optional;
+
 /** The dynamic settings of a mirror: its own configuration and the broker-wide options. Changed on the mirror's loop; read by any thread. */
 public final class Settings {
     private volatile MirrorConfig config;
     private volatile EngineOptions options;
+    private volatile Instant frozenAt;
 
     public Settings(MirrorConfig config, EngineOptions options) {
         this.config = config;
@@ -16,6 +20,16 @@ public final class Settings {
 
     public EngineOptions options() {
         return options;
+    }
+
+    /** The time of the recovery point, or empty unless the cluster is frozen. */
+    public Optional<Instant> frozenAt() {
+        return Optional.ofNullable(frozenAt);
+    }
+
+    /** @param point null after the take-over */
+    public void setFrozenAt(Instant point) {
+        frozenAt = point;
     }
 
     public void change(MirrorConfig now) {

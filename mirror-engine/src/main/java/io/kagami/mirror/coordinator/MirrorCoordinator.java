@@ -82,6 +82,9 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** The entry point of this package: the work that runs once per mirror, whichever brokers lead its partitions. Used on the mirror's loop only. */
 public final class MirrorCoordinator implements CoordinatorCalls {
+    private static final Set<MirrorOperation.Kind> WHILE_FROZEN =
+            Set.of(MirrorOperation.Kind.STOP, MirrorOperation.Kind.PUSH, MirrorOperation.Kind.HANDOVER);
+
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final PartitionLeaders leaders;
@@ -131,7 +134,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.forwards = new ForwardCommand(mirror, term, source, leaders, stops::cancelDrains);
         this.commands = new MirrorCommands(mirror, source, leaders, discovery, syncs, stops);
         this.restores = new Restores(mirror, source, leaders, syncs.failoverChanges());
-        this.pushes = new Pushes(mirror, term, source, peers, syncs, tails);
+        this.pushes = new Pushes(mirror, term, source.asTarget(), peers, syncs, tails);
         this.operations = new Operations(mirror, term, this::command);
         this.descriptions = new Descriptions(mirror, source, assessor, receipts, tails::sourceEnds);
     }
@@ -162,6 +165,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     }
 
     public void configured() {
+        pushes.configured();
         syncs.configured();
         discovery.configured();
         cuts.configured();
@@ -177,6 +181,9 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     }
 
     private Runnable command(Operation operation) {
+        if (!WHILE_FROZEN.contains(operation.request().kind())) {
+            mirror.refuseIfFrozen();
+        }
         return switch (operation.request().kind()) {
             case START -> new StartCommand(mirror, source, leaders, starter, syncs.failoverChanges(), operation);
             case RESTORE ->
@@ -252,6 +259,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     @Override
     public CompletionStage<List<TopicResult>> salvage(TopicRequest request) {
+        mirror.refuseIfFrozen();
         return tailSalvage.run(request).whenComplete((results, failure) -> tailWatch.publish());
     }
 
@@ -269,6 +277,9 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                     try {
                         TopicSelection selected = TopicSelection.withPushes(mirror, topics, exclude)
                                 .mirrored(mirror, command, topics);
+                        if (command != Command.PAUSE && !selected.topics().isEmpty()) {
+                            mirror.refuseIfFrozen();
+                        }
                         Stages.forward(
                                 Stages.<List<TopicResult>>of(own -> onMirrored.accept(selected, own))
                                         .thenCombine(onPushed.apply(selected.pushed()), MirrorCoordinator::concat),
@@ -388,6 +399,12 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     @Override
     public CompletionStage<VerifyMirrorTopicsResponse> verify(TopicRequest request) {
         TopicSelection selection = TopicSelection.withPushes(mirror, request.topics(), request.exclude());
+        if (mirror.isFrozen()
+                && selection.topics().isEmpty()
+                && selection.refused().isEmpty()) {
+            return pushes.verify(selection.pushed());
+        }
+        mirror.refuseIfFrozen();
         return Stages.<VerifyMirrorTopicsResponse>of(
                         response -> new TopicVerification(mirror, source, leaders, syncs, selection, response).begin())
                 .thenCombine(

@@ -88,7 +88,7 @@ final class LagMonitor {
             now = part.phase() == Phase.PAUSED ? now.paused(nowMs) : now;
             boolean isNew = progress.put(part, now) == null;
             long lag = fetch.lag();
-            if (lag != 0 && now.stalled(nowMs)) {
+            if (lag != 0 && now.stalled(nowMs) && !mirror.isFrozen()) {
                 stalls.put(part, reason(part, fetch));
             }
             // A new partition's first fetch usually makes a poll unnecessary.

@@ -255,7 +255,8 @@ public final class MirrorLeader implements LeaderCalls {
     /** What keeps this node from mirroring. */
     private List<Notice> notes() {
         List<Notice> notes = new ArrayList<>();
-        if (!shared.source().isReachable() || shared.source().isWrongCluster()) {
+        if ((!shared.source().isReachable() && !mirror.isFrozen())
+                || shared.source().isWrongCluster()) {
             notes.add(shared.source().state());
         }
         if (loadFailure != null && !loading.isEmpty()) {
@@ -279,6 +280,11 @@ public final class MirrorLeader implements LeaderCalls {
 
     public void configured() {
         shared.fetchers().configured();
+    }
+
+    /** The cluster is no longer frozen. */
+    public void onTakeOver() {
+        partitions.all().forEach(PartitionLifecycle::onTakeOver);
     }
 
     /** The source's address now belongs to another cluster. */

@@ -84,6 +84,9 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
     /** Whether a pause or a stop waits for writes in flight. */
     private boolean quiescing;
 
+    /** The effect of the current action that waits for the take-over of a frozen cluster, or null. */
+    private Effect deferred;
+
     private boolean writable;
     private String note;
 
@@ -282,6 +285,7 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
         action = ((long) electedEpoch << Integer.SIZE) + shared.actions().getAsLong();
         writable = false;
         retry.cancel();
+        deferred = null;
     }
 
     private void run(List<Effect> effects) {
@@ -294,7 +298,9 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
     private void run(Effect effect) {
         boolean needsSource =
                 effect instanceof Effect.Align || effect instanceof Effect.Converge || effect instanceof Effect.Fetch;
-        if (needsSource && shared.source().isWrongCluster()) {
+        if (needsSource && mirror.isFrozen()) {
+            deferred = effect;
+        } else if (needsSource && shared.source().isWrongCluster()) {
             failed(Failure.permanent(shared.source().wrongCluster()));
         } else if (effect instanceof Effect.Align) {
             shared.alignment().align(alignment);
@@ -317,6 +323,12 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
             retry = mirror.executor().after(after.delayMs(), this::retryDue);
         } else {
             throw new AssertionError(effect);
+        }
+    }
+
+    void onTakeOver() {
+        if (deferred != null) {
+            run(List.of(deferred));
         }
     }
 

@@ -6,6 +6,7 @@ import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.role.TopicRole;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -85,6 +86,9 @@ public interface LocalCluster {
     }
 
     String clusterId();
+
+    /** The time of the recovery point, or empty unless the cluster is frozen. A running cluster never becomes frozen. */
+    Optional<Instant> frozenAt();
 
     Leadership leadership();
 

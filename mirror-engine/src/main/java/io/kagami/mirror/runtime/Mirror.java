@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -50,6 +51,7 @@ final class Mirror implements MirrorPeers {
     private final LoopCalls calls;
     private final Map<Class<?>, Object> views;
     private final RangeReader ranges;
+    private final RangeReader targetRanges;
     private final MirrorPeers others;
     private final CoordinatorLink link;
     private final LeaderEvents events;
@@ -81,7 +83,8 @@ final class Mirror implements MirrorPeers {
                 new RetentionGuard(mirror, source, configs),
                 new DeletionReview(mirror, source, configs.sourceConfigs(), configs::holdStart),
                 events);
-        this.pushes = new PushLeader(mirror, source, budget, ranges);
+        this.targetRanges = new RangeReader(mirror, source.asTarget());
+        this.pushes = new PushLeader(mirror, source.asTarget(), budget, targetRanges);
         this.calls = new LoopCalls(mirror.executor());
         this.views = Map.of(
                 LeaderCalls.class,
@@ -193,14 +196,19 @@ final class Mirror implements MirrorPeers {
         MirrorConfig before = mirror.config();
         mirror.settings().change(config);
         if (!config.sameConnectionSettings(before)) {
-            source.reconnect(client.get(), config.expectedClusterId());
+            source.reconnect(client, config.expectedClusterId());
         }
         configured();
     }
 
-    /** Applies new broker-wide settings. */
-    void configure(EngineOptions options) {
+    /** Applies new broker-wide settings, which include the take-over of a frozen cluster. */
+    void configure(EngineOptions options, Function<MirrorConfig, ClusterClient> client) {
         if (!closed) {
+            if (mirror.isFrozen() && mirror.cluster().frozenAt().isEmpty()) {
+                mirror.settings().setFrozenAt(null);
+                source.reconnect(() -> client.apply(mirror.config()), null);
+                leader.onTakeOver();
+            }
             mirror.settings().change(options);
             configured();
         }
@@ -290,6 +298,7 @@ final class Mirror implements MirrorPeers {
         refresh.enable(false);
         leader.close();
         ranges.close();
+        targetRanges.close();
         source.close();
         mirror.meters().close();
     }

@@ -24,6 +24,7 @@ import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.source.DisabledClient;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -150,7 +151,8 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
             budget.rate(now.bytesPerSecond());
         }
         options = now;
-        mirrors.values().forEach(entry -> entry.loop().post(() -> entry.mirror().configure(now)));
+        mirrors.values().forEach(entry -> entry.loop().post(() -> entry.mirror()
+                .configure(now, config -> client(entry.spec().name(), config))));
     }
 
     private static boolean sameMirror(MirrorSpec before, MirrorSpec after) {
@@ -222,8 +224,9 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
     }
 
     LeaderContext context(String name, MirrorConfig config, MirrorLoop loop, MeterRegistry meters) {
-        return new LeaderContext(
-                name, new Settings(config, options), loop, ports, new MirrorMeters(meters, name, loop));
+        Settings settings = new Settings(config, options);
+        ports.cluster().frozenAt().ifPresent(settings::setFrozenAt);
+        return new LeaderContext(name, settings, loop, ports, new MirrorMeters(meters, name, loop));
     }
 
     private void begin(MirrorSpec spec) {

@@ -39,6 +39,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -62,6 +63,12 @@ public final class SourceCluster {
     private static final int LEADER_ONLY_FETCH = 10;
 
     private final MirrorContext mirror;
+    /** Empty unless the mirror has started frozen. See {@link #asTarget}. */
+    private final Optional<SourceCluster> target;
+
+    /** Null unless this instance is the separate target of that one. */
+    private final SourceCluster owner;
+
     private SourceShares shares;
     private ClusterClient client;
     private final Consumer<String> onWrongCluster;
@@ -105,8 +112,21 @@ public final class SourceCluster {
 
     /** @param onWrongCluster runs once, with the id, when the source turns out to be another cluster than the pinned one */
     public SourceCluster(MirrorContext mirror, ClusterClient client, String pinned, Consumer<String> onWrongCluster) {
+        this(mirror, client, pinned, onWrongCluster, null);
+    }
+
+    private SourceCluster(
+            MirrorContext mirror,
+            ClusterClient client,
+            String pinned,
+            Consumer<String> onWrongCluster,
+            SourceCluster owner) {
         this.mirror = mirror;
-        this.client = client;
+        this.owner = owner;
+        this.client = unlessFrozen(() -> client);
+        this.target = isFrozen()
+                ? Optional.of(new SourceCluster(mirror, client, pinned, other -> {}, this))
+                : Optional.empty();
         this.pinned = pinned != null ? pinned : mirror.config().expectedClusterId();
         this.driver = new AdminDriver(new LoopBrokers(), mirror.executor()::post);
         this.probes = new ProbeQueue(mirror, this);
@@ -117,14 +137,28 @@ public final class SourceCluster {
         this.onWrongCluster = onWrongCluster;
     }
 
+    private boolean isFrozen() {
+        return owner == null && mirror.isFrozen();
+    }
+
+    private ClusterClient unlessFrozen(Supplier<ClusterClient> connecting) {
+        return isFrozen() ? new DisabledClient("this cluster is frozen") : connecting.get();
+    }
+
+    /** The same cluster as the target of a push. On a frozen cluster only the result can connect, so no other feature reaches the source. */
+    public SourceCluster asTarget() {
+        return target.orElse(this);
+    }
+
     /**
      * Replaces the client. Requests in flight fail and are retried, as after a disconnect.
      *
      * @param expected the cluster id to pin, or null
      */
-    public void reconnect(ClusterClient fresh, String expected) {
+    public void reconnect(Supplier<ClusterClient> fresh, String expected) {
+        target.ifPresent(separate -> separate.reconnect(fresh, expected));
         ClusterClient old = client;
-        client = fresh;
+        client = unlessFrozen(fresh);
         faults.forgetBrokers();
         wrongClusterId = null;
         if (expected != null) {
@@ -280,6 +314,10 @@ public final class SourceCluster {
         }
         reliableEpochs = metadata.reliableEpochs();
         metadata.topics().values().forEach(this::learn);
+        if (owner != null && !owner.isFrozen()) {
+            // After a handover, the mirror must know the topic that the push has created.
+            metadata.topics().values().forEach(owner::learn);
+        }
         ok.accept(metadata);
     }
 
@@ -355,6 +393,7 @@ public final class SourceCluster {
 
     /** Repeats the cluster id check after it has failed. */
     public void recheckClusterId(Runnable gone, Consumer<Throwable> failed) {
+        asTarget().wrongClusterId = null;
         wrongClusterId = null;
         metadata(List.of(), metadata -> gone.run(), failed);
     }
@@ -369,6 +408,7 @@ public final class SourceCluster {
 
     /** Another node has pinned the source. */
     public void onPinned(String clusterId) {
+        target.ifPresent(separate -> separate.onPinned(clusterId));
         if (pinned == null) {
             pinned = clusterId;
         }
@@ -607,7 +647,7 @@ public final class SourceCluster {
 
     void unreachable(Throwable why) {
         itself = false;
-        if (unreachableSinceMs < 0) {
+        if (unreachableSinceMs < 0 && !isFrozen()) {
             unreachableSinceMs = mirror.executor().nowMs();
             LOG.atWarn()
                     .addKeyValue("mirror", mirror.name())
@@ -630,11 +670,14 @@ public final class SourceCluster {
     }
 
     public boolean isReachable() {
-        return unreachableSinceMs < 0 && !itself;
+        return unreachableSinceMs < 0 && !itself && !isFrozen();
     }
 
     /** The state of the connection. */
     public Notice state() {
+        if (isFrozen()) {
+            return mirror.frozen().orElseThrow();
+        }
         if (wrongClusterId != null) {
             return wrongCluster();
         }
@@ -668,6 +711,7 @@ public final class SourceCluster {
     }
 
     public void close() {
+        target.ifPresent(SourceCluster::close);
         client.close();
     }
 }

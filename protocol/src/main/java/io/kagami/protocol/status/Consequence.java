@@ -48,6 +48,7 @@ public enum Consequence {
                     DAMAGE_PENDING,
                     DAMAGE_LOST,
                     CUT_LOSES,
+                    FROZEN_FAILOVER,
                     CUT_DISCARDS_MUCH,
                     PUSH_RECREATES,
                     SOURCE_TOPIC_NOT_MIRRORED,

@@ -58,6 +58,10 @@ public record MirrorHealth(
         return source.is(StatusCode.CONNECTED);
     }
 
+    public boolean isFrozen() {
+        return source.is(StatusCode.CLUSTER_FROZEN);
+    }
+
     public boolean isHealthy() {
         return isConnected() && notes.isEmpty() && held.isEmpty();
     }

@@ -70,6 +70,15 @@ public enum Remedy {
                     "To continue at the source's log start offset instead, run `kagami mirrors recover {mirror} --topics {topic} --truncate-local`",
                     "leaves them only in salvage files, or nowhere with salvage=false")),
     UNSUPPORTED_SOURCE("A source that changes batch boundaries between fetches cannot be mirrored"),
+    USE_FROZEN(
+            "Reads, a failover and a push work",
+            new Destructive(
+                    "To make it the standby, run `kagami bucket take-over`",
+                    "resumes retention and follows the source's deletions and group offsets")),
+    TAKE_OVER(
+            "That suits a drill or a push",
+            new Destructive(
+                    "If applications stay here, run `kagami bucket take-over`", "resumes retention and compaction")),
     FAIL_OVER_WITHOUT_CUT("A failover with --covered-offsets needs no cut"),
     ABANDON_CUT("To release the others without the guarantee, repeat the failover with --force and --covered-offsets"),
     KEEP_CUT(

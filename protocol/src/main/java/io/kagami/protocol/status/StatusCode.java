@@ -20,6 +20,15 @@ public enum StatusCode {
             "the source is the destination cluster itself (ID {clusterId}), and a cluster cannot mirror itself",
             Remedy.REPLACE_MIRROR),
 
+    // Frozen clusters
+    CLUSTER_FROZEN(
+            "this cluster is frozen at its recovery point of {point}, and does not follow the source",
+            Remedy.USE_FROZEN),
+    FROZEN_FAILOVER(
+            "the topics lack all that the source has received since {point}. This cluster stays frozen, so it has no retention, compaction or backup",
+            Remedy.TAKE_OVER),
+    FROZEN_HANDOVER("this frozen cluster keeps its copy read-only, and mirrors the topic only after a take-over"),
+
     // Consistent failover
     CUT_DISABLED(
             "the mirror keeps no consistent cut, because neither failover.mode nor failover.consistent asks for one",

@@ -2,31 +2,23 @@ package io.kagami.broker.metadata.core;
 
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.push.Push;
+import io.kagami.protocol.status.FrozenMark;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
- * A cluster that was recovered from a bucket is frozen until it takes over: it keeps the state of its point, and only a new push reaches a source. The
- * mark is a cluster-wide dynamic broker config, which clients can delete but not set.
+ * A cluster that was recovered from a bucket is frozen until it takes over: it keeps the state of its point, and only a new push reaches a source.
+ * Clients can delete its {@link FrozenMark}, but not set it.
  */
 public final class Freeze {
-    /** Its value is the time of the point, in milliseconds since the epoch. */
-    public static final String KEY = "bucket.frozen.at.ms";
-
-    /** Earlier releases have stored any value for an unknown key. */
-    private static final Pattern TIME = Pattern.compile("\\d{1,18}");
-
     private Freeze() {}
 
     /** The time of the point, or empty unless the cluster is frozen. */
     public static Optional<Instant> pointOf(ClusterImage image) {
         return Optional.ofNullable(image.brokerConfigs().get(ClusterImage.ALL_BROKERS))
-                .map(configs -> configs.get(KEY))
-                .filter(value -> TIME.matcher(value).matches())
-                .map(value -> Instant.ofEpochMilli(Long.parseLong(value)));
+                .flatMap(configs -> FrozenMark.pointOf(configs.get(FrozenMark.KEY)));
     }
 
     public static boolean isFrozen(ClusterImage image) {
@@ -36,7 +28,7 @@ public final class Freeze {
     /** Adds the mark to the {@link ClusterImage#brokerConfigs} of a point. */
     public static Map<String, Map<String, String>> mark(Map<String, Map<String, String>> brokerConfigs, long pointMs) {
         Map<String, String> clusterWide = new HashMap<>(brokerConfigs.getOrDefault(ClusterImage.ALL_BROKERS, Map.of()));
-        clusterWide.put(KEY, Long.toString(pointMs));
+        clusterWide.put(FrozenMark.KEY, Long.toString(pointMs));
         Map<String, Map<String, String>> marked = new HashMap<>(brokerConfigs);
         marked.put(ClusterImage.ALL_BROKERS, Map.copyOf(clusterWide));
         return marked;

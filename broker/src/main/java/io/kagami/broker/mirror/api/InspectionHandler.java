@@ -3,6 +3,7 @@ package io.kagami.broker.mirror.api;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.QuorumHealth;
 import io.kagami.broker.metadata.core.ClusterRules;
+import io.kagami.broker.metadata.core.Freeze;
 import io.kagami.broker.network.check.NodeCheck;
 import io.kagami.broker.partition.core.FullDisks;
 import io.kagami.mirror.config.admission.ConfigAdmission;
@@ -90,6 +91,11 @@ public final class InspectionHandler {
     }
 
     CompletionStage<PlanClusterMirrorResponse> plan(PlanClusterMirrorRequest request) {
+        Freeze.pointOf(cluster.image()).ifPresent(point -> {
+            throw new Refused(
+                    Errors.POLICY_VIOLATION.code(),
+                    StatusCode.CLUSTER_FROZEN.of(point).text());
+        });
         String mirror = request.start().mirror();
         Set<Permit> permits = MirrorHandler.permits(
                 PrivateApi.PLAN_CLUSTER_MIRROR,

@@ -8,6 +8,7 @@ import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.ClusterRecord.ProducerIdsRaised;
 import io.kagami.broker.metadata.core.ClusterRules;
 import io.kagami.broker.metadata.core.ForwardingSet;
+import io.kagami.broker.metadata.core.Freeze;
 import io.kagami.broker.metadata.core.MirrorRecord.DesiredSet;
 import io.kagami.broker.metadata.core.MirrorRecord.RestoresFinished;
 import io.kagami.broker.metadata.core.MirrorRecord.SourceId;
@@ -40,6 +41,7 @@ import io.kagami.mirror.ports.LocalOperations;
 import io.kagami.mirror.ports.LocalQuotas;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.MirrorError;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -93,6 +95,11 @@ public final class ClusterMetadataPort implements LocalCluster {
         this.quotas = quotas;
         this.groupConfigs = new GroupConfigsPort(cluster, new GroupConfigs(cluster, configs));
         this.fullDisks = partitions::fullDisks;
+    }
+
+    @Override
+    public Optional<Instant> frozenAt() {
+        return Freeze.pointOf(cluster.image());
     }
 
     @Override

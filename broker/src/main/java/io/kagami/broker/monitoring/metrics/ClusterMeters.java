@@ -4,6 +4,8 @@ import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.QuorumHealth;
 import io.kagami.broker.metadata.core.BrokerImage;
 import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.Freeze;
+import io.kagami.broker.metadata.core.OwnTopics;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
@@ -42,6 +44,18 @@ public final class ClusterMeters implements MeterBinder {
                 .failuresTolerated());
         gauge(registry, "last.incident.timestamp.seconds", this::lastIncidentSeconds);
         gauge(registry, "metadata.index", () -> cluster.image().index());
+        gauge(registry, "frozen", () -> Freeze.isFrozen(cluster.image()) ? 1 : 0);
+        gauge(registry, "frozen.writable.topics", this::frozenWritableTopics);
+    }
+
+    private long frozenWritableTopics() {
+        ClusterImage image = cluster.image();
+        return !Freeze.isFrozen(image)
+                ? 0
+                : image.topics().values().stream()
+                        .filter(topic -> !OwnTopics.contains(topic.name()))
+                        .filter(topic -> !topic.mirrored() && !topic.role().isHandingOver())
+                        .count();
     }
 
     private static void gauge(MeterRegistry registry, String name, Supplier<Number> value) {

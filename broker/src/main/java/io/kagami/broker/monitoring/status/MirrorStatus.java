@@ -54,6 +54,7 @@ record MirrorStatus(
         boolean failedOver) {
 
     private static final Label UNKNOWN = new Label("Unknown", Severity.WARNING);
+    private static final Label FROZEN = new Label("Frozen", Severity.WARNING);
 
     record Label(String text, Severity severity) {}
 
@@ -138,6 +139,9 @@ record MirrorStatus(
     }
 
     private static Label source(MirrorHealth health) {
+        if (health.isFrozen()) {
+            return FROZEN;
+        }
         // A connection stays open while the source hangs.
         if (health.isConnected()
                 && health.notes().stream().anyMatch(note -> note.is(StatusCode.STALL_SOURCE_UNREACHABLE))) {
@@ -164,6 +168,9 @@ record MirrorStatus(
                 .orElse(Severity.OK);
         if (worst == Severity.ERROR) {
             return new Label("Failed partitions", worst);
+        }
+        if (source.equals(FROZEN)) {
+            return FROZEN;
         }
         if (worst == Severity.INACTIVE) {
             return new Label("Failed over", notes.isEmpty() ? worst : Severity.WARNING);
@@ -194,7 +201,9 @@ record MirrorStatus(
         }
         MirrorHealth health = mirror.health();
         CommandContext context = context(mirror);
-        if (!failedOver && !health.isConnected() && !health.source().is(StatusCode.CONNECTING)) {
+        if ((!failedOver || health.isFrozen())
+                && !health.isConnected()
+                && !health.source().is(StatusCode.CONNECTING)) {
             notes.add(health.source().text(context));
         }
         health.remarks(context).forEach(notes::add);

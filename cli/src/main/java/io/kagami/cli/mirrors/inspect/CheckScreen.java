@@ -34,7 +34,9 @@ final class CheckScreen {
         this.outage = checked.findings().stream()
                 .map(MirrorFinding::notice)
                 .filter(notice -> notice != null
-                        && (notice.is(StatusCode.TOPICS_UNREADABLE) || notice.is(StatusCode.SOURCE_TIMED_OUT)))
+                        && (notice.is(StatusCode.TOPICS_UNREADABLE)
+                                || notice.is(StatusCode.SOURCE_TIMED_OUT)
+                                || notice.is(StatusCode.CLUSTER_FROZEN)))
                 .findFirst();
         this.findings = checked.findings().stream()
                 .filter(finding -> outage.isEmpty() || finding.notice() == null || !Outage.explains(finding.notice()))
@@ -76,7 +78,8 @@ final class CheckScreen {
             answer.verdict(Outage.verdict(source.get()))
                     .verdict(
                             hasProblems()
-                                    ? "A failover does not need it, but mirror " + mirror + " has other problems."
+                                    ? "A failover does not need the source, but mirror " + mirror
+                                            + " has other problems."
                                     : "A failover of mirror " + mirror + " is possible, but may lose records.");
         } else {
             answer.verdict("Mirror " + mirror + (hasProblems() ? " is NOT ready" : " is ready") + " for failover.");
@@ -108,6 +111,9 @@ final class CheckScreen {
     Answer afterFailover(Screen screen, String mirror) {
         Answer answer =
                 new Answer(screen).verdict("The selected topics of mirror " + mirror + " have already failed over.");
+        outage.filter(state -> state.is(StatusCode.CLUSTER_FROZEN))
+                .ifPresent(state -> answer.fact(
+                        "Source", Outage.cause(state, screen.context().get())));
         LoginFacts.summary(checked.logins()).ifPresent(summary -> answer.fact("Logins", summary));
         return withFindings(answer);
     }

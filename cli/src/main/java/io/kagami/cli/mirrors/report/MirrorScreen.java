@@ -36,7 +36,7 @@ public final class MirrorScreen {
         this.health = mirror.health();
         this.summary = new MirrorSummary(mirror);
         this.topics = TopicSummary.all(mirror);
-        this.outage = health.source().is(StatusCode.SOURCE_UNREACHABLE);
+        this.outage = health.source().is(StatusCode.SOURCE_UNREACHABLE) || health.isFrozen();
     }
 
     public boolean hasFailures() {
@@ -91,7 +91,7 @@ public final class MirrorScreen {
             answer.fact("Forwarding", "writes fail for " + TopicNotes.names(names));
         }
         // After a failover of all topics, the connection to the source is no concern.
-        if (!health.isConnected() && !hasFailedOver()) {
+        if (health.isFrozen() || (!health.isConnected() && !hasFailedOver())) {
             if (outage) {
                 answer.verdict(Outage.verdict(health.source()));
             }

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 public final class Outage {
     private static final List<StatusCode> CONSEQUENCES = List.of(
             StatusCode.SOURCE_UNREACHABLE,
+            StatusCode.CLUSTER_FROZEN,
             StatusCode.SOURCE_TIMED_OUT,
             StatusCode.TOPICS_UNREADABLE,
             StatusCode.BROKER_UNREACHABLE,
@@ -55,8 +56,11 @@ public final class Outage {
         }
     }
 
-    /** The sentence for a notice with the optional value {@code since}. */
+    /** The sentence for a frozen cluster, or for a notice with the optional value {@code since}. */
     public static String verdict(Notice source) {
+        if (source.is(StatusCode.CLUSTER_FROZEN) || source.is(StatusCode.FROZEN_FAILOVER)) {
+            return "This cluster is frozen at " + source.values().get("point") + ".";
+        }
         String since = source.values().get("since");
         return since == null ? "The source cannot be read." : "The source has been unreachable since " + since + ".";
     }

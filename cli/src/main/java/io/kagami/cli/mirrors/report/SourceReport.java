@@ -42,7 +42,7 @@ public record SourceReport(String status, MirrorHealth health, List<PatternMatch
         List<String> warnings = new ArrayList<>();
         String status = described.sourceStatus();
         MirrorHealth health = described.health();
-        if (health != null && health.isConnected()) {
+        if (health != null && (health.isConnected() || health.isFrozen())) {
             MirrorRows.status(status, health, context).ifPresent(warnings::add);
         } else if (health != null) {
             warnings.add(

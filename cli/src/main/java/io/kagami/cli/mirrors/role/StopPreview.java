@@ -37,7 +37,7 @@ final class StopPreview {
         this.change = new ChangeScreen(response);
         this.drain = drain;
         this.outage = response.notices().stream()
-                .filter(notice -> notice.is(StatusCode.STOP_WITHOUT_SOURCE))
+                .filter(notice -> notice.is(StatusCode.STOP_WITHOUT_SOURCE) || notice.is(StatusCode.FROZEN_FAILOVER))
                 .findAny();
         this.cuts = change.accepted().stream()
                 .flatMap(topic -> topic.causes().stream())

@@ -65,6 +65,10 @@ public final class ReadinessCheck {
     /** A cut is never quite current, so this age is accepted also with a lower limit on the lag. */
     private static final long CUT_AGE_MS = 5_000;
 
+    /** The findings that only repeat that the cluster is frozen. */
+    private static final List<StatusCode> FREEZE_SYMPTOMS =
+            List.of(StatusCode.LAG_UNKNOWN, StatusCode.CUT_OLD, StatusCode.SYNC_PENDING, StatusCode.OFFSETS_NOT_SYNCED);
+
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final PartitionLeaders leaders;
@@ -128,6 +132,11 @@ public final class ReadinessCheck {
 
     /** The source's topics are read again, because a new topic or partition would be lost whole. */
     public void begin() {
+        if (mirror.isFrozen()) {
+            sourceProblem = source.state();
+            countLosses(this::readDestination);
+            return;
+        }
         mirror.executor().after(SOURCE_TIMEOUT_MS, this::readDestination);
         Consumer<Throwable> failed = failure -> {
             sourceProblem = StatusCode.TOPICS_UNREADABLE.of(Texts.reason(failure));
@@ -359,6 +368,9 @@ public final class ReadinessCheck {
             Notice losses = StatusCode.LEDGER_ENTRIES.of(entries, kind).with("mirror", mirror.name());
             add(Severity.WARNING, FindingKind.LEDGER, losses);
         });
+        if (mirror.isFrozen()) {
+            findings.removeIf(finding -> FREEZE_SYMPTOMS.stream().anyMatch(finding.notice()::is));
+        }
         return new CheckClusterMirrorResponse(
                 (short) 0,
                 null,

@@ -90,6 +90,9 @@ final class HandoverCommand implements Runnable {
         notices.put(
                 name,
                 new ArrayList<>(operation.request().isDryRun() ? List.of() : List.of(StatusCode.HANDED_OVER.of())));
+        if (mirror.isFrozen()) {
+            notices.get(name).add(StatusCode.FROZEN_HANDOVER.of());
+        }
         if (topic != null && !verdict.isUnchanged()) {
             open.add(topic);
             operation
@@ -109,11 +112,12 @@ final class HandoverCommand implements Runnable {
     }
 
     private boolean isStandby(String name) {
-        return mirror.cluster()
-                .topic(name)
-                .filter(topic -> mirror.covers(name)
-                        && (mirror.decide(topic, Command.HANDOVER).isUnchanged() || operation.precedes(topic)))
-                .isPresent();
+        return stages.awaitsTakeOver(name)
+                || mirror.cluster()
+                        .topic(name)
+                        .filter(topic -> mirror.covers(name)
+                                && (mirror.decide(topic, Command.HANDOVER).isUnchanged() || operation.precedes(topic)))
+                        .isPresent();
     }
 
     /** Finds what would fail later, while the topics are still writable. */
@@ -189,7 +193,7 @@ final class HandoverCommand implements Runnable {
                 .each(
                         open,
                         1,
-                        topic -> !refusals.isEmpty() || operation.isResumed()
+                        topic -> !refusals.isEmpty() || operation.isResumed() || mirror.isFrozen()
                                 ? completedFuture(null)
                                 : new HandoverEnd(peers, topic)
                                         .retainAhead(() -> operation.advance(State.CHECKING, 0, notices.size()))

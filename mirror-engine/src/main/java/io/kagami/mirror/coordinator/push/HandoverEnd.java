@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 record HandoverEnd(PushPeers peers, PushedTopic topic) {
     private static final int COPIES_AT_ONCE = 4;
 
-    CompletableFuture<Void> run() {
+    CompletableFuture<?> writeReceipt() {
         Flow flow = peers.flow();
         HandoverGroups groups = new HandoverGroups(peers, List.of(topic.name()));
         Set<String> different = new TreeSet<>();
@@ -40,7 +40,12 @@ record HandoverEnd(PushPeers peers, PushedTopic topic) {
                 .thenCompose(rows -> storeAsSynced(rows, different).thenApply(stored -> rows))
                 .thenCompose(rows -> flow.on(peers.mirror()
                         .ledger()
-                        .add(receipt(ReceiptGroups.of(rows), different, groups.notices(topic.name())))))
+                        .add(receipt(ReceiptGroups.of(rows), different, groups.notices(topic.name())))));
+    }
+
+    CompletableFuture<Void> run() {
+        Flow flow = peers.flow();
+        return writeReceipt()
                 .thenCompose(written -> flow.each(
                         topic.partitions(),
                         PushPeers.TOPICS_AT_ONCE,

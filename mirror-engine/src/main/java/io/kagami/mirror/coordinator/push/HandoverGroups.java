@@ -328,7 +328,9 @@ final class HandoverGroups {
         SeenOffset seen = seen(topic, key, found);
         boolean changed = found != seen.offset() && found != seen.replacement();
         if (found >= 0 && found != own) {
-            if ((changed || seen.replacement() < 0)
+            // A frozen cluster returns an earlier state, which includes the offsets that it has only synced.
+            if (!mirror.isFrozen()
+                    && (changed || seen.replacement() < 0)
                     && (isAsSynced(key.group(), topic, key.partition(), own)
                             || (beforeStop && isUnconsumed(topic, key.partition(), found, own)))) {
                 outcome.stayed().add(key.group());

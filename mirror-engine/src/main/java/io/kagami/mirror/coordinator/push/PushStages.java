@@ -48,6 +48,9 @@ final class PushStages {
     private final Set<String> busy = new HashSet<>();
     private final Map<String, String> problems = new TreeMap<>();
 
+    /** By topic, the ID of each push whose handover is complete on the target. A frozen cluster cannot copy the records back, so it keeps its own. */
+    private final Map<String, Long> kept = new TreeMap<>();
+
     PushStages(PushPeers peers) {
         this.peers = peers;
         this.changedTopics = peers.mirror().pushes().changedTopics();
@@ -78,10 +81,26 @@ final class PushStages {
         changedTopics.get().forEach(this::advance);
     }
 
+    /** Finishes the handovers that have waited for the take-over. */
+    void configured() {
+        if (!peers.mirror().isFrozen()) {
+            List.copyOf(kept.keySet()).forEach(this::advance);
+            kept.clear();
+        }
+    }
+
+    boolean awaitsTakeOver(String name) {
+        return peers.mirror().isFrozen()
+                && peers.mirror()
+                        .pushed(name)
+                        .filter(topic -> topic.push().id() == kept.getOrDefault(name, -1L))
+                        .isPresent();
+    }
+
     private void advance(String name) {
         Push.Stage stage =
                 peers.mirror().pushed(name).map(topic -> topic.push().stage()).orElse(Push.Stage.OFF);
-        if (stage == Push.Stage.OFF || stage == Push.Stage.PUSHING) {
+        if (stage == Push.Stage.OFF || stage == Push.Stage.PUSHING || awaitsTakeOver(name)) {
             problems.remove(name);
         } else if (!isInHandover(name, stage) && busy.add(name)) {
             steps.run(() -> peers.mirror()
@@ -110,7 +129,13 @@ final class PushStages {
             case PREPARING -> setConfigs(topic).thenCompose(set -> peers.change(List.of(topic.to(Push.Stage.PUSHING))));
             case CLOSED, RESTORING ->
                 peers.change(claims.containsKey(topic.name()) ? List.of() : List.of(topic.to(Push.Stage.PREPARING)));
-            case HANDED_OVER -> new HandoverEnd(peers, topic).run();
+            case HANDED_OVER ->
+                peers.mirror().isFrozen()
+                        ? new HandoverEnd(peers, topic)
+                                .writeReceipt()
+                                .thenRun(() ->
+                                        kept.put(topic.name(), topic.push().id()))
+                        : new HandoverEnd(peers, topic).run();
             case ENDING ->
                 peers.awaitRelease(topic.name())
                         .thenCompose(released -> restoreConfigs(topic))

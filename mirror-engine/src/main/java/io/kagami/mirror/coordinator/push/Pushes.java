@@ -78,6 +78,10 @@ public final class Pushes {
         stages.onMetadata();
     }
 
+    public void configured() {
+        stages.configured();
+    }
+
     /** Also cancels a handover that is not decided. */
     public CompletableFuture<List<TopicResult>> pause(List<PushedTopic> topics) {
         return change(topics, Command.PAUSE, topic -> true, topic -> topic.paused(true));
@@ -175,7 +179,7 @@ public final class Pushes {
     /** What needs an operator. The list is bounded. */
     public List<Notice> notes(List<PushedTopic> topics) {
         return Stream.concat(
-                        failure(topics).stream(),
+                        Stream.concat(failure(topics).stream(), kept(topics).stream()),
                         topics.stream()
                                 .filter(topic -> stages.hasProblem(topic.name()))
                                 .limit(NOTES_MAX)
@@ -183,6 +187,16 @@ public final class Pushes {
                                                 topic.name(), topic.push().stage())
                                         .with(Notice.SUBJECTS, topic.name())))
                 .toList();
+    }
+
+    private Optional<Notice> kept(List<PushedTopic> topics) {
+        List<String> names = topics.stream()
+                .map(PushedTopic::name)
+                .filter(stages::awaitsTakeOver)
+                .toList();
+        return names.isEmpty()
+                ? Optional.empty()
+                : Optional.of(StatusCode.FROZEN_HANDOVER.of().with(Notice.SUBJECTS, Texts.some(names)));
     }
 
     /** Names all failed partitions, with the cause of the first. */

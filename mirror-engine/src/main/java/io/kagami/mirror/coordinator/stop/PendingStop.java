@@ -76,6 +76,9 @@ final class PendingStop {
     void begin() {
         TopicSelection selection = selection();
         selection.refused().forEach(this::add);
+        if (!selection.topics().isEmpty()) {
+            mirror.settings().frozenAt().map(StatusCode.FROZEN_FAILOVER::of).ifPresent(operation::warn);
+        }
         for (StoredOperation other : mirror.cluster().operations().of(mirror.name())) {
             if (request.hasPatterns()
                     && !other.hasEnded()

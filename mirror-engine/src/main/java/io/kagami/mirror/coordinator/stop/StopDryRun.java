@@ -165,7 +165,7 @@ final class StopDryRun {
 
     /** Ends the operation. */
     CompletableFuture<Void> report(StatusSnapshot statuses) {
-        if (view.metadata().isEmpty()) {
+        if (view.metadata().isEmpty() && !mirror.isFrozen()) {
             Notice state = source.state();
             stop.operation()
                     .warn(StatusCode.STOP_WITHOUT_SOURCE

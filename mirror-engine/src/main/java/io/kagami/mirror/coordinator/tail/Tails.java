@@ -140,7 +140,8 @@ public final class Tails {
 
     /** The saved ranges, by partition. They are measured again, because the source may have given their offsets to other records. */
     public CompletableFuture<Map<Integer, TailRange>> saved(LocalTopic topic) {
-        if (!mirror.cluster().supports(Feature.SOURCE_TAIL)) {
+        // A frozen cluster has none of the salvage files.
+        if (!mirror.cluster().supports(Feature.SOURCE_TAIL) || mirror.isFrozen()) {
             return CompletableFuture.completedFuture(Map.of());
         }
         return stored.load().thenCompose(loaded -> {

@@ -65,6 +65,9 @@ public final class AclSync implements AclGate {
         this.local = mirror.cluster().acls();
         this.timer =
                 new SyncTimer(mirror, MirrorMeters.ACLS, () -> mirror.options().refreshIntervalMs(), this::round);
+        if (mirror.isFrozen()) {
+            locked = lockedTopics();
+        }
     }
 
     public SourceAccounts accounts() {
@@ -319,7 +322,7 @@ public final class AclSync implements AclGate {
     }
 
     public MirrorSync report() {
-        if (problem().isPresent()) {
+        if (problem().isPresent() || mirror.isFrozen()) {
             locked = lockedTopics();
         }
         return timer.report(

@@ -140,6 +140,12 @@ public final class SyncTimer {
         if (closed) {
             return;
         }
+        if (mirror.isFrozen()) {
+            // The take-over schedules the first round.
+            waiting.forEach(mirror.executor()::post);
+            waiting.clear();
+            return;
+        }
         running = true;
         again = false;
         startedMs = mirror.executor().elapsedMs();
@@ -200,7 +206,8 @@ public final class SyncTimer {
 
     public MirrorSync report(SyncNotes notes) {
         long agoMs = successMs < 0 ? -1 : Math.max(0, mirror.executor().elapsedMs() - successMs);
-        return new MirrorSync(name, last.state(), last.error(), agoMs, notes.texts(), notes);
+        return new MirrorSync(
+                name, mirror.isFrozen() ? NOT_APPLICABLE : last.state(), last.error(), agoMs, notes.texts(), notes);
     }
 
     public void close() {

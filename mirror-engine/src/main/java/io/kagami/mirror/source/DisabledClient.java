@@ -1,4 +1,4 @@
-package io.kagami.mirror.runtime;
+package io.kagami.mirror.source;
 
 import io.kagami.protocol.client.ClusterClient;
 import io.kagami.protocol.client.ClusterMetadata;
@@ -10,8 +10,8 @@ import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** The client of a mirror whose stored configuration is invalid. Every request fails with the reason, and nothing is contacted. */
-record DisabledClient(String reason) implements ClusterClient {
+/** The client of a mirror whose stored configuration is invalid, or whose cluster is frozen. Every request fails with the reason, and nothing is contacted. */
+public record DisabledClient(String reason) implements ClusterClient {
     private <T> CompletableFuture<T> failed() {
         return CompletableFuture.failedFuture(new ConnectionClosed(reason, null));
     }
