@@ -32,6 +32,8 @@ public final class MirrorCredentials {
     private static final String PREFIX = "aes-gcm:";
     private static final int NONCE_BYTES = 12;
     private static final int TAG_BYTES = 16;
+    /** No mirror can have this name. */
+    private static final String BACKUP = "/backup";
 
     private final KeyFile keyFile;
     private final SecurityPolicy policy;
@@ -126,6 +128,26 @@ public final class MirrorCredentials {
                         .findFirst()
                         .orElseThrow(() -> keyFile.lacksKeyOf(key)));
         return configs;
+    }
+
+    /** Encrypts the secrets of a backup. Throws {@code SecurityFault} without a key. */
+    public String seal(String text) {
+        return encrypt(BACKUP, "", text);
+    }
+
+    /** Empty if the key file lacks the key. */
+    public Optional<String> unseal(String stored) {
+        return decryptIfPossible(BACKUP, "", stored);
+    }
+
+    public boolean decrypts(String mirror, String key, String stored) {
+        return decryptIfPossible(mirror, key, stored).isPresent();
+    }
+
+    private Optional<String> decryptIfPossible(String mirror, String key, String stored) {
+        return keyFile.keysIfReadable().stream()
+                .flatMap(secret -> decrypt(secret, mirror, key, stored).stream())
+                .findFirst();
     }
 
     /** Reads the key file, so that {@link #scrubKeys} can restore it even if this node never uses a secret. */

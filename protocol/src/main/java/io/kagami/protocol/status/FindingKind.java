@@ -10,6 +10,8 @@ import io.kagami.protocol.MirrorMessages.Severity;
 public enum FindingKind {
     /** The ACLs that the sync would create or has created. */
     ACLS,
+    /** The backup to a bucket. */
+    BACKUP,
     /** A broker's heap, coordinator state and other limits. */
     CAPACITY,
     /** The TLS certificates of the listeners, the mirror and its source. */

@@ -150,6 +150,16 @@ public enum Remedy {
     REVIEW_RECOVERY_FILE(
             "Unless another replica or the source had these records, the file is their last copy. Review it, and then move it out of the log directory"),
     FIX_DISK_AND_SCRUB("Check the node's disk and its log, and then run `kagami storage scrub`"),
+    FIX_BACKUP("The other findings about the backup name the cause. Mirroring and failovers do not depend on it"),
+    ALIGN_BUCKET_URL(
+            "Give all brokers the same bucket.url. The backup moves when most of them have a new one, and ends when none has any"),
+    SHARE_BUCKET("Mount the same directory on all brokers, or give them the same bucket.endpoint"),
+    MOUNT_BUCKET(
+            "Mount the same directory on all brokers. If its files are gone, set bucket.url to another directory to begin a new backup"),
+    SHARE_KEY_FILE("Put the same keys into mirror.secrets.key.file on all nodes, and keep a copy elsewhere"),
+    REVIEW_OLD_BACKUP(
+            "This cluster no longer expires the points under the old prefix< {prefix}>, so they stay in the bucket"),
+    PROTECT_BUCKET("Check bucket.endpoint, the bucket's lifecycle rules, and who may delete its objects"),
     RUN_SCRUB("Run `kagami storage scrub --status`. If the pass is too slow, raise log.scrub.io.max.bytes.per.second"),
     SCRUB_AGAIN("When the node responds, run `kagami storage scrub< --nodes {node}>`"),
     UPGRADE_NODE("Upgrade the node"),

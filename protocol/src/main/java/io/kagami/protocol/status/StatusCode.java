@@ -604,6 +604,31 @@ public enum StatusCode {
     SCRUB_UNSUPPORTED("its release has no scrub", Remedy.UPGRADE_NODE),
     CHECK_UNFINISHED("the check did not finish on node {nodeId}"),
 
+    // Rounds of the backup
+    BACKUP_CURRENT("the last complete point in {url} is {seconds} s old, under the prefix {prefix}"),
+    BACKUP_OLD(
+            "the last complete point in {url} is {seconds} s old, so a recovery would lose everything since",
+            Remedy.FIX_BACKUP),
+    BACKUP_ABSENT("the cluster has stored no complete point in {url} yet", Remedy.FIX_BACKUP),
+    BACKUP_FROZEN("the cluster is not backed up while it is frozen"),
+    BACKUP_AWAITS_UPGRADE("the backup begins when all nodes run a release that has it"),
+    BACKUP_URL_DIFFERS("its bucket.url is {own}, but the cluster's backup is in {url}", Remedy.ALIGN_BUCKET_URL),
+    BACKUP_NOT_SHARED("it does not find the objects that node {coordinator} sees in {url}", Remedy.SHARE_BUCKET),
+    BACKUP_DIRECTORY_EMPTY("{url} has none of the points that the cluster has stored there", Remedy.MOUNT_BUCKET),
+    BACKUP_STEP_FAILED("a step of the backup failed, and is retried: {reason}"),
+    BACKUP_NO_LEADER("not backed up without a leader"),
+    BACKUP_TOPIC_CHANGED("the topic, its leader or its log changed during the backup round, which is repeated"),
+    BACKUP_WITHOUT_SECRETS("the points lack the SCRAM users and secret broker configs, because {reason}"),
+    BACKUP_KEY_DIFFERS(
+            "its key file cannot open the secrets that node {coordinator} stores in the points", Remedy.SHARE_KEY_FILE),
+    BACKUP_MOVED("the backup has begun anew, because bucket.url has changed from {url}", Remedy.REVIEW_OLD_BACKUP),
+    BACKUP_EMPTIED(
+            "the backup has begun anew, because all points under the prefix {prefix} have disappeared",
+            Remedy.PROTECT_BUCKET),
+    BACKUP_FORKED(
+            "the backup has begun anew, because {point} comes from a copy of this cluster, or its disks were rolled back",
+            Remedy.REVIEW_OLD_BACKUP),
+
     // Findings of a verification
     NO_TOPIC_SELECTED("no topic of the mirror is selected"),
     NO_RECORD_SELECTED("no mirrored record lies in the selected offsets"),

@@ -6,6 +6,12 @@ import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.ByteReader;
 import io.kagami.broker.metadata.core.ByteWriter;
 import io.kagami.broker.metadata.core.PartitionId;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -13,6 +19,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.zip.DeflaterOutputStream;
+import java.util.zip.InflaterInputStream;
 
 /**
  * A cluster at one time: its metadata, and one copy of each log.
@@ -35,11 +43,32 @@ public record Point(
 
     /** @param path that of its key, or of a pin */
     public void store(ObjectStore store, String path) throws BucketException {
-        store.put(path, List.of(Envelope.wrap(path, this::write)));
+        store.put(path, List.of(Envelope.wrap(path, this::compress)));
     }
 
     public static Point load(ObjectStore store, String path) throws BucketException {
-        return Envelope.unwrap(path, store.get(path), Point::read);
+        return Envelope.unwrap(path, store.get(path), Point::decompress);
+    }
+
+    private void compress(ByteWriter out) {
+        ByteWriter plain = new ByteWriter();
+        write(plain);
+        ByteArrayOutputStream compressed = new ByteArrayOutputStream();
+        try (OutputStream deflater = new DeflaterOutputStream(compressed)) {
+            deflater.write(plain.toBytes());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        out.bytes(ByteBuffer.wrap(compressed.toByteArray()));
+    }
+
+    private static Point decompress(ByteReader in) {
+        try (InputStream inflater =
+                new InflaterInputStream(new ByteArrayInputStream(in.bytes().array()))) {
+            return read(new ByteReader(ByteBuffer.wrap(inflater.readAllBytes())));
+        } catch (IOException e) {
+            throw new IllegalArgumentException("the point cannot be decompressed", e);
+        }
     }
 
     private void write(ByteWriter out) {

@@ -19,11 +19,13 @@ final class Assignments {
     private final List<Affected> lostLogs = new ArrayList<>();
     private Brokers brokers;
     private Incidents incidents;
+    private BucketState bucket;
 
     Assignments(ClusterState state) {
         this.state = state;
         this.brokers = state.brokers();
         this.incidents = state.incidents();
+        this.bucket = state.bucket();
     }
 
     /** The state before this change. */
@@ -37,6 +39,18 @@ final class Assignments {
 
     void dateIncidents(IncidentsDated record) {
         incidents = incidents.dated(record);
+    }
+
+    /** A new leader names its own log end, which removes nothing from a shorter copy. */
+    void lowerHead(ReplicationChange.TruncationPoint point, long index) {
+        if (point.includesLeader()
+                || point.truncation().offset() < bucket.head(point.id()).endOffset()) {
+            bucket = bucket.truncated(point.id(), point.truncation(), index);
+        }
+    }
+
+    BucketState bucket() {
+        return bucket;
     }
 
     Brokers brokers() {

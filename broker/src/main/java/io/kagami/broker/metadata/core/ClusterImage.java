@@ -66,6 +66,10 @@ public interface ClusterImage {
 
     Incidents incidents();
 
+    default BucketState bucket() {
+        return BucketState.NONE;
+    }
+
     /** The replication factor of a topic that asks for none. A recovered cluster must create topics before it has grown back. */
     default int defaultReplicationFactor(int configured) {
         return incidents().recoveryIndex() == 0

@@ -12,6 +12,7 @@ public sealed interface ClusterRecord
                 ClusterRecord.ProducerIdsAllocated,
                 ClusterRecord.ProducerIdsRaised,
                 TopicRecord,
+                BucketRecord,
                 ConfigRecord,
                 MirrorRecord,
                 ForwardingSet,

@@ -15,7 +15,9 @@ import org.apache.kafka.common.Uuid;
 
 /** A whole {@link ClusterState} as bytes: {@code int16 version | fields}; sorted, so that equal states give equal bytes. */
 public final class ClusterSnapshot {
-    private static final short VERSION = 11;
+    private static final short VERSION = 12;
+    /** Has no {@link BucketState}. It is written while the cluster has no backup. */
+    private static final short VERSION_11 = 11;
     /** Has no memory in pushes, and no retained records. It is written until all nodes have format 8. */
     private static final short VERSION_10 = 10;
     /** Has no directory stamps, lost replicas, incidents, operations, pushes or forwarding. It is still written while a cluster has nodes that cannot read a later one. */
@@ -42,7 +44,7 @@ public final class ClusterSnapshot {
 
     public static byte[] encode(ClusterState state) {
         ByteWriter out = new ByteWriter();
-        short version = versionFor(state.brokers());
+        short version = state.bucket().equals(BucketState.NONE) ? versionFor(state.brokers()) : VERSION;
         out.int16(version).int64(state.index()).string(state.clusterId()).int64(state.nextProducerId());
         out.list(sorted(state.topics()), e -> write(out, e.getValue(), version));
         out.list(sorted(state.mirrors()), e -> out.string(e.getValue().name())
@@ -62,12 +64,15 @@ public final class ClusterSnapshot {
             state.incidents().write(out);
             state.operations().write(out);
         }
+        if (version >= VERSION) {
+            state.bucket().write(out);
+        }
         return out.toBytes();
     }
 
     private static short versionFor(Brokers brokers) {
         if (brokers.supports(Feature.REPLICA_LOSS)) {
-            return brokers.supports(Feature.FORMAT_8) ? VERSION : VERSION_10;
+            return brokers.supports(Feature.FORMAT_8) ? VERSION_11 : VERSION_10;
         }
         // A single node sends its snapshot to no older peer.
         return brokers.singleNode() || brokers.supports(Feature.REPLICATED_MIRRORS) ? VERSION_9 : VERSION_8;
@@ -105,7 +110,7 @@ public final class ClusterSnapshot {
             if (version >= VERSION_6) {
                 in.list(() -> subscriptions.put(in.string(), Map.copyOf(in.strings())));
             }
-            return ClusterState.of(
+            ClusterState state = ClusterState.of(
                     index,
                     clusterId,
                     topics,
@@ -120,6 +125,7 @@ public final class ClusterSnapshot {
                     retired,
                     version >= VERSION_10 ? Incidents.read(in) : Incidents.NONE,
                     version >= VERSION_10 ? OperationTable.read(in) : OperationTable.EMPTY);
+            return version >= VERSION ? state.with(BucketState.read(in)) : state;
         } catch (BufferUnderflowException | IllegalArgumentException e) {
             throw new IllegalStateException("the metadata snapshot cannot be read: " + e, e);
         }
@@ -140,14 +146,14 @@ public final class ClusterSnapshot {
             if (version >= VERSION_9) {
                 ReplicationCodec.write(out, partition.mirroring());
             }
-            if (version >= VERSION) {
+            if (version >= VERSION_11) {
                 PushCodec.write(out, partition.mirroring().copyBack());
             }
         });
         if (version >= VERSION_10) {
             out.list(Stream.ofNullable(topic.push()).toList(), push -> {
                 PushCodec.write(out, push);
-                if (version >= VERSION) {
+                if (version >= VERSION_11) {
                     PushCodec.write(out, push.memory());
                 }
             });
@@ -177,14 +183,14 @@ public final class ClusterSnapshot {
                         .with(
                                 version >= VERSION_9
                                         ? ReplicationCodec.readMirroring(in)
-                                                .with(version >= VERSION ? PushCodec.readCopyBack(in) : null)
+                                                .with(version >= VERSION_11 ? PushCodec.readCopyBack(in) : null)
                                         : initial)))
                 .withPush(
                         version >= VERSION_10
                                 ? in
                                         .list(() -> PushCodec.readPush(in)
                                                 .with(
-                                                        version >= VERSION
+                                                        version >= VERSION_11
                                                                 ? PushCodec.readMemory(in)
                                                                 : TargetMemory.NONE))
                                         .stream()

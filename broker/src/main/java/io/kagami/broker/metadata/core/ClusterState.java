@@ -37,6 +37,7 @@ public final class ClusterState implements ClusterImage {
     private final long producerIdsPassed;
     private final Incidents incidents;
     private final OperationTable operations;
+    private final BucketState bucket;
 
     private ClusterState(Change change) {
         this.index = change.index;
@@ -56,6 +57,7 @@ public final class ClusterState implements ClusterImage {
         this.producerIdsPassed = change.producerIdsPassed;
         this.incidents = change.incidents;
         this.operations = change.operations;
+        this.bucket = change.bucket;
     }
 
     /** What applying a record gave: the next state, and why it equals the last one but for its index when the rules refused. */
@@ -143,6 +145,17 @@ public final class ClusterState implements ClusterImage {
     }
 
     @Override
+    public BucketState bucket() {
+        return bucket;
+    }
+
+    ClusterState with(BucketState next) {
+        Change change = new Change(this, index);
+        change.bucket = next;
+        return change.result();
+    }
+
+    @Override
     public Optional<String> topicLike(String name) {
         return Optional.ofNullable(namesByLikeness.get(likeness(name)));
     }
@@ -169,7 +182,7 @@ public final class ClusterState implements ClusterImage {
         return new Applied(change.result(), refusal);
     }
 
-    /** A state from its parts, as a snapshot has them. */
+    /** A state from its parts, as a snapshot has them. It has no backup, so a recovered cluster takes a new prefix. */
     static ClusterState of(
             long index,
             String clusterId,
@@ -225,12 +238,13 @@ public final class ClusterState implements ClusterImage {
         long producerIdsPassed;
         private Incidents incidents = Incidents.NONE;
         OperationTable operations = OperationTable.EMPTY;
+        BucketState bucket = BucketState.NONE;
 
         private Change() {
             this.index = 0;
         }
 
-        private Change(ClusterState from, long index) {
+        Change(ClusterState from, long index) {
             this.index = index;
             this.clusterId = from.clusterId;
             this.topics = from.topics;
@@ -248,6 +262,7 @@ public final class ClusterState implements ClusterImage {
             this.producerIdsPassed = from.producerIdsPassed;
             this.incidents = from.incidents;
             this.operations = from.operations;
+            this.bucket = from.bucket;
         }
 
         ClusterState result() {
@@ -259,6 +274,7 @@ public final class ClusterState implements ClusterImage {
             event.accept(assignments);
             brokers = assignments.brokers();
             incidents = assignments.incidents();
+            bucket = assignments.bucket();
             assignments.changedTopics().forEach(this::put);
         }
 
@@ -283,6 +299,7 @@ public final class ClusterState implements ClusterImage {
         }
 
         void delete(TopicImage topic) {
+            bucket = bucket.without(topic);
             topicIndex = topicIndex.updated(topic, null);
             topics = topics.without(topic.name());
             names = names.without(topic.id());

@@ -252,6 +252,16 @@ public sealed interface PushRecord extends ClusterRecord {
         @Override
         public void apply(Change change) {
             change.put(finished(change.topic(topicId), prefixes, change.index));
+            for (int number = 0; number < prefixes.size(); number++) {
+                change.bucket = change.bucket.truncated(
+                        new PartitionId(topicId, number), truncationTo(prefixes.get(number)), change.index);
+            }
+        }
+
+        private static Truncation truncationTo(KeptPrefix prefix) {
+            return prefix.endOffset() == 0
+                    ? Truncation.restartAt(0)
+                    : new Truncation(prefix.endOffset(), prefix.lastEpoch());
         }
 
         /** The pushed range has higher leader epochs here than on the target, so mirroring could not continue behind it. */
@@ -259,16 +269,13 @@ public sealed interface PushRecord extends ClusterRecord {
             List<PartitionImage> partitions = new ArrayList<>();
             for (KeptPrefix prefix : prefixes) {
                 PartitionImage partition = topic.partition(partitions.size());
-                Truncation truncation = prefix.endOffset() == 0
-                        ? Truncation.restartAt(0)
-                        : new Truncation(prefix.endOffset(), prefix.lastEpoch());
                 partitions.add(partition
                         .withLeaderEpoch(partition.leaderEpoch() + 1)
                         .with(partition
                                 .mirroring()
                                 .started(false)
                                 .with(prefix.copyBack())
-                                .truncate(partition.replicas(), truncation, index)));
+                                .truncate(partition.replicas(), truncationTo(prefix), index)));
             }
             return new TopicImage(
                     topic.name(),

@@ -103,7 +103,12 @@ enum RecordType {
     PUSH_REMEMBERED(69, PushRecord.Remembered::read),
     PUSH_FINISHED_RETAINING(70, in -> PushRecord.Finished.read(in, true)),
     PUSH_RESTORED(71, PushRecord.Restored::read),
-    QUOTAS_SYNCED(75, QuotasSynced::read);
+    QUOTAS_SYNCED(75, QuotasSynced::read),
+    BUCKET_ROUND_BEGUN(80, BucketRecord.RoundBegun::read),
+    BUCKET_TARGET_SET(81, BucketRecord.TargetSet::read),
+    BUCKET_HEADS_COMMITTED(82, BucketRecord.HeadsCommitted::read),
+    BUCKET_POINT_CLAIMED(83, BucketRecord.PointClaimed::read),
+    BUCKET_ROUND_ENDED(84, BucketRecord.RoundEnded::read);
 
     private static final Map<Integer, RecordType> BY_ID =
             Stream.of(values()).collect(Collectors.toUnmodifiableMap(RecordType::id, type -> type));

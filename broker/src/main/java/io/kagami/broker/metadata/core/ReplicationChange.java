@@ -396,8 +396,13 @@ public sealed interface ReplicationChange extends ClusterRecord {
 
         @Override
         public void applyTo(Assignments assignments, long index) {
-            points.forEach(each -> assignments.replace(
-                    each.id(), (topic, partition) -> MirroringRules.truncated(partition, broker, each, index)));
+            points.forEach(each -> assignments.replace(each.id(), (topic, partition) -> {
+                PartitionImage truncated = MirroringRules.truncated(partition, broker, each, index);
+                if (!truncated.equals(partition)) {
+                    assignments.lowerHead(each, index);
+                }
+                return truncated;
+            }));
         }
 
         @Override

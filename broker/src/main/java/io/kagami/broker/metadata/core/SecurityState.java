@@ -88,6 +88,10 @@ public final class SecurityState {
         return new SecurityState(acls, next, credentials, decoySeed, quotas, quotaSources);
     }
 
+    SecurityState withoutUsers() {
+        return new SecurityState(acls, UserImports.EMPTY, ChunkedMap.empty(), "", quotas, quotaSources);
+    }
+
     SecurityState withDecoySeed(String seed) {
         return decoySeed.isEmpty() ? new SecurityState(acls, imports, credentials, seed, quotas, quotaSources) : this;
     }

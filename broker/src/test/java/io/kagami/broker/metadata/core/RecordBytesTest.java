@@ -61,6 +61,7 @@ class RecordBytesTest {
         configsAndSecurity();
         replication();
         pushes();
+        bucket();
     }
 
     static Set<String> names() {
@@ -244,6 +245,14 @@ class RecordBytesTest {
         add(new ReplicationChange.TruncationsApplied(
                 1, 2, List.of(new ReplicationChange.AppliedTruncation(PARTITION, 3))));
         add(new ReplicationChange.MirrorsReleased(List.of(new ReplicationChange.Release(PARTITION, 1, 2, 3))));
+    }
+
+    private static void bucket() {
+        add(new BucketRecord.RoundBegun(1, 2));
+        add(new BucketRecord.TargetSet(1, new BucketState.Target("u", "p", 2, List.of(NOTICE))));
+        add(new BucketRecord.HeadsCommitted(1, List.of()));
+        add(new BucketRecord.PointClaimed(1, 2, 3));
+        add(new BucketRecord.RoundEnded(1, BucketState.Outcome.PARTIAL, 2, List.of(NOTICE)));
     }
 
     private static void pushes() {

@@ -1,0 +1,163 @@
+package io.kagami.broker.metadata.core;
+
+import io.kagami.protocol.status.Notice;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What the metadata knows of the backup to a bucket. Outside {@link BucketRecord.HeadsCommitted}, heads only shrink.
+ *
+ * @param floor no object of a lower round can be added to a head
+ * @param claims the last points that this cluster may have stored, oldest first
+ */
+public record BucketState(
+        Target target, Progress progress, long floor, Map<PartitionId, BucketHead> heads, List<Claim> claims) {
+    public static final BucketState NONE = new BucketState(Target.NONE, Progress.NONE, 0, Map.of(), List.of());
+
+    static final int CLAIMS_MAX = 64;
+
+    /**
+     * Where the heads' objects are. A prefix is never used again.
+     *
+     * @param reasons why the previous prefix was abandoned, if there was one
+     */
+    public record Target(String url, String prefix, long sinceMs, List<Notice> reasons) {
+        public static final Target NONE = new Target("", "", 0, List.of());
+
+        void write(ByteWriter out) {
+            writeNotices(out.string(url).string(prefix).int64(sinceMs), reasons);
+        }
+
+        static Target read(ByteReader in) {
+            return new Target(in.string(), in.string(), in.int64(), readNotices(in));
+        }
+    }
+
+    /** The names are stored. */
+    public enum Outcome {
+        RUNNING,
+        COMPLETE,
+        /** A point was stored, in which some partitions are behind. */
+        PARTIAL,
+        FAILED
+    }
+
+    /**
+     * @param round the metadata index at which the last round began
+     * @param misses the rounds that have ended since the last complete one
+     * @param causes of the last round that has ended
+     * @param storedRound that of the last point under this prefix, or 0
+     * @param completeMs the time of the last complete point under this prefix, or -1
+     */
+    public record Progress(
+            long round,
+            int coordinator,
+            Outcome outcome,
+            int misses,
+            List<Notice> causes,
+            long storedRound,
+            long completeMs) {
+        static final Progress NONE = new Progress(0, -1, Outcome.FAILED, 0, List.of(), 0, -1);
+    }
+
+    /** Identifies a point before it is stored. A point without a claim comes from a copy of this cluster. */
+    public record Claim(long round, long nonce) {}
+
+    public BucketState {
+        heads = chunked(heads);
+        claims = List.copyOf(claims);
+    }
+
+    /** Whether the cluster has a prefix. */
+    public boolean isActive() {
+        return !prefix().isEmpty();
+    }
+
+    public String url() {
+        return target.url();
+    }
+
+    public String prefix() {
+        return target.prefix();
+    }
+
+    public long round() {
+        return progress.round();
+    }
+
+    public BucketHead head(PartitionId partition) {
+        return heads.getOrDefault(partition, BucketHead.NONE);
+    }
+
+    /** From this round on, each of the cluster's points is among the claims. */
+    public long claimedFrom() {
+        return claims.size() < CLAIMS_MAX ? 0 : claims.get(0).round();
+    }
+
+    BucketState with(Progress next) {
+        return new BucketState(target, next, floor, heads, claims);
+    }
+
+    BucketState with(PartitionId partition, BucketHead head) {
+        return new BucketState(target, progress, floor, chunked(heads).with(partition, head), claims);
+    }
+
+    BucketState with(Claim claim, long nextFloor) {
+        List<Claim> kept = new ArrayList<>(claims.subList(claims.size() < CLAIMS_MAX ? 0 : 1, claims.size()));
+        kept.add(claim);
+        return new BucketState(target, progress, Math.max(floor, nextFloor), heads, kept);
+    }
+
+    BucketState without(TopicImage topic) {
+        ChunkedMap<PartitionId, BucketHead> kept = chunked(heads);
+        for (int number = 0; number < topic.partitions(); number++) {
+            kept = kept.without(new PartitionId(topic.id(), number));
+        }
+        return new BucketState(target, progress, floor, kept, claims);
+    }
+
+    BucketState truncated(PartitionId partition, Truncation truncation, long index) {
+        return isActive() ? with(partition, head(partition).truncated(truncation, index)) : this;
+    }
+
+    private static ChunkedMap<PartitionId, BucketHead> chunked(Map<PartitionId, BucketHead> heads) {
+        return heads instanceof ChunkedMap<PartitionId, BucketHead> already ? already : ChunkedMap.from(heads);
+    }
+
+    void write(ByteWriter out) {
+        target.write(out);
+        out.int64(progress.round)
+                .int32(progress.coordinator)
+                .string(progress.outcome.name())
+                .int32(progress.misses);
+        writeNotices(out, progress.causes);
+        out.int64(progress.storedRound).int64(progress.completeMs).int64(floor);
+        ReplicationCodec.writeMap(out, heads, (partition, head) -> head.write(ReplicationCodec.write(out, partition)));
+        out.list(claims, claim -> out.int64(claim.round).int64(claim.nonce));
+    }
+
+    static BucketState read(ByteReader in) {
+        return new BucketState(
+                Target.read(in),
+                new Progress(
+                        in.int64(),
+                        in.int32(),
+                        Outcome.valueOf(in.string()),
+                        in.int32(),
+                        readNotices(in),
+                        in.int64(),
+                        in.int64()),
+                in.int64(),
+                ReplicationCodec.readMap(in, () -> ReplicationCodec.readId(in), () -> BucketHead.read(in)),
+                in.list(() -> new Claim(in.int64(), in.int64())));
+    }
+
+    static void writeNotices(ByteWriter out, List<Notice> notices) {
+        out.list(notices, notice -> out.string(notice.code()).strings(notice.values()));
+    }
+
+    static List<Notice> readNotices(ByteReader in) {
+        return List.copyOf(in.list(() -> new Notice(in.string(), in.strings())));
+    }
+}
