@@ -109,6 +109,10 @@ public enum Remedy {
     REPLACE_MIRROR("Create a mirror with the address of the source in place of this one"),
     DESCRIBE_FAILED("Run `kagami mirrors describe NAME --failed`; during a retry, use --json instead"),
     CHECK_DISK("Check whether its disk is full or hangs"),
+    CHECK_BUCKET("Check the server and the network, or the mount and its free space"),
+    CHECK_BUCKET_RIGHTS("Check bucket.credentials and the rights in docs/reference/buckets.md"),
+    REDUCE_BUCKET_LOAD("If that persists, raise the server's limits or bucket.interval.ms"),
+    CORRECT_BUCKET("Check that it exists, and check bucket.url, bucket.endpoint, bucket.region and bucket.path.style"),
     CHECK_ISR("Check the ISR and min.insync.replicas"),
     CHECK_READINESS("/health/ready names the nodes or disks that it waits for"),
     RECOPY(

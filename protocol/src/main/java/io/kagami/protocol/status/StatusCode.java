@@ -629,6 +629,15 @@ public enum StatusCode {
             "the backup has begun anew, because {point} comes from a copy of this cluster, or its disks were rolled back",
             Remedy.REVIEW_OLD_BACKUP),
 
+    // Requests to the bucket
+    BUCKET_DENIED("access to the bucket is denied: {reason}", Remedy.CHECK_BUCKET_RIGHTS),
+    BUCKET_THROTTLED("the bucket throttles requests: {reason}", Remedy.REDUCE_BUCKET_LOAD),
+    BUCKET_UNAVAILABLE("the bucket is unavailable: {reason}", Remedy.CHECK_BUCKET),
+    BUCKET_MISCONFIGURED("the bucket cannot be used as it is configured: {reason}", Remedy.CORRECT_BUCKET),
+    BUCKET_OBJECT_MISSING("the bucket lacks the object {key}"),
+    BUCKET_OBJECT_DAMAGED("an object in the bucket is damaged: {reason}"),
+    BUCKET_OBJECT_UNSUPPORTED("a later release has written the object {key}", Remedy.UPGRADE_NODE),
+
     // Findings of a verification
     NO_TOPIC_SELECTED("no topic of the mirror is selected"),
     NO_RECORD_SELECTED("no mirrored record lies in the selected offsets"),

@@ -1,5 +1,7 @@
 package io.kagami.broker.bucket.store;
 
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.io.IOException;
 
 /** A bucket request failed, or an object is not what was stored. The message names the object, and has no secret. */
@@ -36,6 +38,18 @@ public final class BucketException extends IOException {
     /** Empty if the failure concerns no single object. */
     public String key() {
         return key;
+    }
+
+    public Notice notice() {
+        return switch (kind) {
+            case MISSING -> StatusCode.BUCKET_OBJECT_MISSING.of(key);
+            case DAMAGED -> StatusCode.BUCKET_OBJECT_DAMAGED.of(getMessage());
+            case UNSUPPORTED -> StatusCode.BUCKET_OBJECT_UNSUPPORTED.of(key);
+            case DENIED -> StatusCode.BUCKET_DENIED.of(getMessage());
+            case THROTTLED -> StatusCode.BUCKET_THROTTLED.of(getMessage());
+            case UNAVAILABLE -> StatusCode.BUCKET_UNAVAILABLE.of(getMessage());
+            case MISCONFIGURED -> StatusCode.BUCKET_MISCONFIGURED.of(getMessage());
+        };
     }
 
     /** Whether the object is at fault, and not the bucket. */
