@@ -163,6 +163,9 @@ public enum Remedy {
     SHARE_KEY_FILE("Put the same keys into mirror.secrets.key.file on all nodes, and keep a copy elsewhere"),
     REVIEW_OLD_BACKUP(
             "This cluster no longer expires the points under the old prefix< {prefix}>, so they stay in the bucket"),
+    VERIFY_BACKUP("Check who may change the bucket. The command bucket verify tells which points can be recovered"),
+    SCRUB_BUCKET("When the bucket works again, run `kagami storage scrub`"),
+    REMOVE_PIN("If nobody needs that point, remove the pin with the command bucket pin and its option --off"),
     PROTECT_BUCKET("Check bucket.endpoint, the bucket's lifecycle rules, and who may delete its objects"),
     RUN_SCRUB("Run `kagami storage scrub --status`. If the pass is too slow, raise log.scrub.io.max.bytes.per.second"),
     SCRUB_AGAIN("When the node responds, run `kagami storage scrub< --nodes {node}>`"),

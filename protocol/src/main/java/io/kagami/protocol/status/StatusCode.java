@@ -621,6 +621,14 @@ public enum StatusCode {
     BACKUP_WITHOUT_SECRETS("the points lack the SCRAM users and secret broker configs, because {reason}"),
     BACKUP_KEY_DIFFERS(
             "its key file cannot open the secrets that node {coordinator} stores in the points", Remedy.SHARE_KEY_FILE),
+    BACKUP_OBJECT_LOST(
+            "the object {key} is missing or damaged, so the backup lacks offsets {firstOffset} to {lastOffset} of {log} until the leader has uploaded them again",
+            Remedy.VERIFY_BACKUP),
+    BACKUP_NOT_AUDITED("the objects in the bucket could not be checked: {reason}", Remedy.SCRUB_BUCKET),
+    BACKUP_NOT_COLLECTED(
+            "expired objects cannot be deleted, so the bucket grows: {reason}", Remedy.CHECK_BUCKET_RIGHTS),
+    BACKUP_PIN_OLD("the pin {pin} has kept its point in the bucket for {days} days", Remedy.REMOVE_PIN),
+    BACKUP_PIN_DAMAGED("the pin {pin} needs the object {key}, which is missing or damaged", Remedy.VERIFY_BACKUP),
     BACKUP_MOVED("the backup has begun anew, because bucket.url has changed from {url}", Remedy.REVIEW_OLD_BACKUP),
     BACKUP_EMPTIED(
             "the backup has begun anew, because all points under the prefix {prefix} have disappeared",
