@@ -24,11 +24,18 @@ public final class ShellInterpreter {
     private static final Duration CANCEL_GRACE = Duration.ofSeconds(5);
     private static final Set<String> EXIT = Set.of("exit", "quit");
     private static final Map<String, String> UNAVAILABLE = Map.of(
-            "server", "a broker needs a process of its own",
-            "storage", "it scrubs or exports logs, or works on the files of a stopped broker",
-            "demo", "it starts brokers of its own",
-            "completion", "its script is for bash or zsh",
-            "shell", "it is already running");
+            "server",
+            "a broker needs a process of its own",
+            "bucket",
+            "it works on a bucket, and on the files of a new node",
+            "storage",
+            "it scrubs or exports logs, or works on the files of a stopped broker",
+            "demo",
+            "it starts brokers of its own",
+            "completion",
+            "its script is for bash or zsh",
+            "shell",
+            "it is already running");
     /** The options that make a command change the cluster. */
     private static final Set<String> CHANGES = Set.of(
             "--create",

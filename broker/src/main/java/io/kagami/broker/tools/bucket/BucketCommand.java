@@ -1,0 +1,87 @@
+package io.kagami.broker.tools.bucket;
+
+import io.kagami.broker.ConfigFault;
+import io.kagami.broker.bucket.store.ObjectStore;
+import io.kagami.broker.bucket.store.ObjectStores;
+import io.kagami.broker.config.BucketConfig;
+import io.kagami.broker.tools.command.CommandSyntax;
+import io.kagami.broker.tools.command.StorageTool;
+import io.kagami.log.StorageFault;
+import io.kagami.log.disk.FileReason;
+import io.kagami.protocol.Printable;
+import io.kagami.raft.StoreFault;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.io.UncheckedIOException;
+import java.nio.file.FileSystemException;
+import java.util.Arrays;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Runs a subcommand of {@code kagami bucket}. The CLI has their help pages. Exit codes: 0 done, 1 refused or failed, 2 wrong usage. */
+public final class BucketCommand {
+    /** A picocli command. It declares only its own options, and gets those of {@link BucketOptions}. */
+    interface Subcommand {
+        /** Returns the exit code. */
+        int run(BucketSession session) throws IOException;
+    }
+
+    /** Lets a test supply the bucket. */
+    public interface Stores {
+        ObjectStore open(BucketConfig config, boolean oldestVersions) throws IOException;
+    }
+
+    private BucketCommand() {}
+
+    public static void main(String[] args) {
+        System.exit(run(args, System.out, System.err));
+    }
+
+    public static int run(String[] args, PrintStream out, PrintStream err) {
+        return run(
+                args,
+                out,
+                err,
+                (config, oldest) -> oldest ? ObjectStores.openOldestVersions(config) : ObjectStores.open(config));
+    }
+
+    /** @param args begin with the subcommand's name */
+    public static int run(String[] args, PrintStream out, PrintStream err, Stores stores) {
+        String name = args.length == 0 ? "" : args[0];
+        try {
+            BucketOptions options = new BucketOptions();
+            Subcommand command = parse(name, options, args);
+            try (BucketSession session = new BucketSession(options, stores, out, err)) {
+                return command.run(session);
+            }
+        } catch (CommandRefused e) {
+            err.println("kagami: " + e.getMessage());
+            if (e.exitCode() == StorageTool.USAGE) {
+                err.println("Try 'kagami help bucket " + Printable.of(name) + "'.");
+            }
+            return e.exitCode();
+        } catch (FileSystemException e) {
+            err.println("kagami: " + e.getFile() + " cannot be used: " + FileReason.of(e));
+        } catch (ConfigFault | StoreFault | StorageFault | IOException | UncheckedIOException e) {
+            err.println("kagami: " + e.getMessage());
+        }
+        return StorageTool.FAILED;
+    }
+
+    private static Subcommand parse(String name, BucketOptions options, String[] args) {
+        Subcommand command = named(name);
+        CommandSpec syntax = CommandSpec.forAnnotatedObjectLenient(command)
+                .addMixin("bucket", CommandSpec.forAnnotatedObject(options));
+        try {
+            CommandSyntax.parse(syntax, Arrays.copyOfRange(args, 1, args.length));
+        } catch (IllegalArgumentException e) {
+            throw CommandRefused.usage(e.getMessage());
+        }
+        return command;
+    }
+
+    private static Subcommand named(String name) {
+        switch (name) {
+            default -> throw CommandRefused.usage("unknown subcommand " + Printable.of(name));
+        }
+    }
+}

@@ -1,0 +1,109 @@
+package io.kagami.broker.tools.bucket;
+
+import io.kagami.broker.bucket.format.PointKey;
+import io.kagami.broker.bucket.format.Points;
+import io.kagami.broker.bucket.store.BucketException;
+import io.kagami.broker.bucket.store.ObjectStore;
+import io.kagami.broker.config.BucketConfig;
+import io.kagami.protocol.Printable;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** What a subcommand works with: its bucket, the chosen cluster and the terminal. */
+final class BucketSession implements AutoCloseable {
+    private static final int CLUSTERS_SHOWN = 20;
+
+    private final BucketOptions options;
+    private final BucketConfig config;
+    private final ObjectStore store;
+    private final PrintStream out;
+    private final PrintStream err;
+
+    BucketSession(BucketOptions options, BucketCommand.Stores stores, PrintStream out, PrintStream err)
+            throws IOException {
+        this.options = options;
+        this.config = options.bucket();
+        this.store = new RetryingStore(stores.open(config, options.versions), err::println);
+        this.out = out;
+        this.err = err;
+    }
+
+    BucketOptions options() {
+        return options;
+    }
+
+    BucketConfig config() {
+        return config;
+    }
+
+    /** It retries through throttling and short outages. */
+    ObjectStore store() {
+        return store;
+    }
+
+    Points points() {
+        return new Points(store);
+    }
+
+    PrintStream out() {
+        return out;
+    }
+
+    PrintStream err() {
+        return err;
+    }
+
+    /** @param verb such as "Verified" */
+    Progress progress(String verb, long totalBytes) {
+        return new Progress(err, verb, totalBytes);
+    }
+
+    /** The points by prefix, oldest first, of all clusters or of those whose prefix begins with {@code --cluster}. */
+    SortedMap<String, List<PointKey>> clusters() throws BucketException {
+        String wanted = Objects.requireNonNullElse(options.cluster, "");
+        List<String> prefixes = points().clusters();
+        SortedMap<String, List<PointKey>> clusters = new TreeMap<>();
+        for (String prefix : prefixes.contains(wanted) ? List.of(wanted) : prefixes) {
+            List<PointKey> points = prefix.startsWith(wanted) ? points().available(prefix) : List.of();
+            if (!points.isEmpty()) {
+                clusters.put(prefix, points);
+            }
+        }
+        return clusters;
+    }
+
+    /** The points of the one cluster that the options select, oldest first; never empty. */
+    List<PointKey> history() throws BucketException {
+        SortedMap<String, List<PointKey>> clusters = clusters();
+        if (clusters.isEmpty()) {
+            throw new CommandRefused(config.url() + " has no point"
+                    + (options.cluster == null
+                            ? ". Check the URL, including its prefix."
+                            : " of the cluster " + Printable.of(options.cluster)
+                                    + ". The list command shows its clusters.")
+                    + (options.versions || config.isDirectory()
+                            ? ""
+                            : " If they were deleted from a versioned bucket, add --versions."));
+        }
+        if (clusters.size() > 1) {
+            throw new CommandRefused(config.url() + " has several clusters. Choose one:"
+                    + Printable.list(
+                            clusters.values(),
+                            points -> "\n  --cluster "
+                                    + Printable.of(points.get(0).prefix()) + "  from "
+                                    + Times.format(points.get(0).timeMs()) + " to "
+                                    + Times.format(points.get(points.size() - 1).timeMs()),
+                            CLUSTERS_SHOWN));
+        }
+        return clusters.get(clusters.firstKey());
+    }
+
+    @Override
+    public void close() {
+        store.close();
+    }
+}

@@ -1,0 +1,133 @@
+package io.kagami.cli.bucket;
+
+import java.nio.file.Path;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** The help entries of {@code kagami bucket}. The launcher runs the subcommands that need no broker with the broker's classes. */
+@Command(
+        name = "bucket",
+        mixinStandardHelpOptions = true,
+        subcommands = {BucketCommand.Recover.class},
+        description = "List, verify and recover the backups in a bucket.",
+        footer = {"  kagami bucket recover --config recovered.properties --at 14:30"})
+public final class BucketCommand implements Runnable {
+    private static final String AT =
+            "A time, a pin or the key of a point (default: the newest point). Times look like 2027-01-01T14:30Z,"
+                    + " '2027-01-01 14:30', 14:30, 'yesterday 14:30 UTC', '2h ago' or epoch milliseconds. Without a zone, this machine's applies."
+                    + " A later point is never chosen.";
+
+    @Spec
+    private CommandSpec spec;
+
+    @Override
+    public void run() {
+        throw new ParameterException(spec.commandLine(), "Missing command.");
+    }
+
+    /** The options of every subcommand that reads the bucket itself. */
+    @SuppressWarnings("UnusedVariable") // the fields are there for the help text
+    abstract static class Offline implements Runnable {
+        @Spec
+        private CommandSpec spec;
+
+        @Option(
+                names = "--config",
+                paramLabel = "FILE",
+                description = "Properties file of a node. Its bucket.* keys are the defaults of the next options.")
+        private Path config;
+
+        @Option(names = "--override", paramLabel = "KEY=VALUE", description = "Replace a key of that file.")
+        private List<String> overrides;
+
+        @Option(names = "--url", paramLabel = "URL", description = "s3://BUCKET[/PREFIX] or file:/DIRECTORY.")
+        private String url;
+
+        @Option(names = "--endpoint", paramLabel = "URL", description = "The server, unless it is Amazon S3.")
+        private String endpoint;
+
+        @Option(names = "--region", paramLabel = "NAME", description = "The bucket's region.")
+        private String region;
+
+        @Option(names = "--path-style", paramLabel = "MODE", description = "true, false or auto, as bucket.path.style.")
+        private String pathStyle;
+
+        @Option(
+                names = "--credentials",
+                paramLabel = "FILE",
+                description = "An AWS credentials file, or chain for the SDK's default providers.")
+        private Path credentials;
+
+        @Option(
+                names = "--cluster",
+                paramLabel = "ID",
+                description = "One of several clusters in the bucket; its first characters suffice.")
+        private String cluster;
+
+        @Option(
+                names = "--versions",
+                description =
+                        "Read the oldest version of each object in a versioned bucket, also behind delete markers.")
+        private boolean versions;
+
+        @Override
+        public void run() {
+            throw new ParameterException(
+                    spec.commandLine(), "Run this command with the launcher, and with 'bucket' as the first argument.");
+        }
+    }
+
+    @Command(
+            name = "recover",
+            mixinStandardHelpOptions = true,
+            sortOptions = false,
+            description = {
+                "Download a point into the empty directories of a new cluster.",
+                "--config describes its one node, which others can join later. Records and groups keep their offsets. The cluster starts"
+                        + " frozen: it mirrors, deletes and uploads nothing, but can fail over and push.",
+                "The point is pinned meanwhile, unless the keys are read-only. After an interruption, run the same command again."
+            },
+            footer = {
+                "  kagami bucket recover --config new.properties --key-file mirror-secrets.key",
+                "  kagami bucket recover --config new.properties --at 14:30 --topics orders"
+            })
+    @SuppressWarnings("UnusedVariable") // the fields are there for the help text
+    static final class Recover extends Offline {
+        @Option(names = "--at", paramLabel = "WHEN", description = AT)
+        private String at;
+
+        @Option(
+                names = "--topics",
+                paramLabel = "PATTERNS",
+                description = "Names or regular expressions, separated by commas (default: all).")
+        private List<String> topics;
+
+        @Option(
+                names = "--key-file",
+                paramLabel = "FILE",
+                description = "The original's mirror.secrets.key.file, unless the new node has it already.")
+        private Path keyFile;
+
+        @Option(
+                names = "--without-secrets",
+                description = "Recover without that file, and list the passwords that must be set again.")
+        private boolean withoutSecrets;
+
+        @Option(
+                names = "--accept-loss",
+                description = "Take what exists of incomplete or damaged partitions, and record them in the ledger.")
+        private boolean acceptLoss;
+
+        @Option(
+                names = "--take-over",
+                description = "Start as the standby instead of frozen. Mirroring and retention then resume.")
+        private boolean takeOver;
+
+        @Option(names = "--dry-run", description = "Show the point and its size, and change nothing.")
+        private boolean dryRun;
+    }
+}

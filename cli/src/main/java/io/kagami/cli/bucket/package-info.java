@@ -1,0 +1,2 @@
+/** The {@code kagami bucket} command. */
+package io.kagami.cli.bucket;
