@@ -294,7 +294,7 @@ class LayeringTest {
                 .check(MAIN);
     }
 
-    /** The digest is included, because recovery moves the log start to it. The offline trim runs while there is no broker. */
+    /** The digest is included, because recovery moves the log start to it. The offline trim and the download of a new log run while there is no broker. */
     @Test
     void onlyTheRecordRemoverShortensALog() {
         Map<String, List<String>> shortening = Map.of(
@@ -311,6 +311,7 @@ class LayeringTest {
                 "LogDirectory", List.of("detach"));
         shortening.forEach((type, methods) -> methods.forEach(method -> assertThat(usersOutsideStorage(type, method))
                 .as("%s.%s", type, method)
+                .filteredOn(user -> !user.equals("RecoveredLog"))
                 .containsExactly("RecordRemover")));
         assertThat(usersOutsideStorage("PartitionLog", "evictBelow")).isSubsetOf("RecordRemover");
         assertThat(usersOutsideStorage("LogDirectory", "delete|setAside")).isEmpty();
@@ -323,7 +324,7 @@ class LayeringTest {
     void withinStorageOnlyALogShortensItself() {
         assertThat(users("PartitionLog", "truncateTo|restartAt|advanceStart|deleteBelow|evictBelow|retain|compact")
                         .map(JavaClass::getSimpleName))
-                .containsOnly("RecordRemover", "PartitionLog", "SegmentedLog");
+                .containsOnly("RecordRemover", "RecoveredLog", "PartitionLog", "SegmentedLog");
         assertThat(users("SegmentChain", "cutAt|restartAt|dropBelow|delete|replace")
                         .map(JavaClass::getSimpleName))
                 .containsOnly("SegmentedLog");

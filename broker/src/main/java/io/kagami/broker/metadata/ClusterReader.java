@@ -3,6 +3,7 @@ package io.kagami.broker.metadata;
 import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.raft.StoreFault;
 import io.kagami.raft.store.FileRaftStore;
+import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Reads the metadata of a broker that does not run, without changing anything in its directory. */
@@ -12,10 +13,22 @@ public final class ClusterReader {
             "This node belongs to a cluster of several nodes, whose metadata can only be used while it runs."
                     + " Start the cluster and run the command against it. For SCRAM credentials, use the users create command as a super user that has a certificate or a PLAIN password.";
 
+    /** In the metadata directory while a recovery from a bucket is unfinished. */
+    public static final String RECOVERY_JOURNAL = "kagami.recovery";
+
     private ClusterReader() {}
+
+    public static void refuseUnfinishedRecovery(Path directory) {
+        if (Files.exists(directory.resolve(RECOVERY_JOURNAL))) {
+            throw new StoreFault(
+                    "A recovery from a bucket into " + directory + " is unfinished. Run kagami bucket recover again."
+                            + " To abandon it, empty this directory and the log directories.");
+        }
+    }
 
     /** An offline tool would found a cluster of one in the empty directory of a node that is configured to join others. */
     public static void requireUsableOffline(Path directory, boolean standalone) {
+        refuseUnfinishedRecovery(directory);
         if (!standalone && !FileRaftStore.belongsToGroup(directory)) {
             throw new StoreFault(NOT_OFFLINE);
         }

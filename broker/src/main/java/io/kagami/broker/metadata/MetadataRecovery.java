@@ -10,6 +10,7 @@ import io.kagami.raft.Node;
 import io.kagami.raft.StoreFault;
 import io.kagami.raft.core.Member;
 import io.kagami.raft.core.Membership;
+import io.kagami.raft.core.Succession;
 import io.kagami.raft.disk.FileDisk;
 import io.kagami.raft.disk.ReadOnlyDisk;
 import io.kagami.raft.disk.ReservedDisk;
@@ -17,10 +18,12 @@ import io.kagami.raft.store.FileRaftStore;
 import io.kagami.raft.store.QuorumRecovery;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.BiFunction;
 import org.apache.kafka.common.Uuid;
 
 /** The metadata directory of a stopped node whose quorum is lost. It stays locked until this is closed, and only {@link #commit} changes it. */
@@ -62,6 +65,28 @@ public final class MetadataRecovery implements AutoCloseable {
             locked.close();
             throw e;
         }
+    }
+
+    /**
+     * Founds a quorum of one voter in an empty directory. It is of a new lineage, so no node of another quorum takes it for its successor.
+     *
+     * @param state builds the first snapshot for an index far above {@code lastIndex}, and for the id of the directory
+     */
+    public static void found(
+            Path directory, int nodeId, String address, long lastIndex, BiFunction<Long, Uuid, ClusterState> state) {
+        Node node = new Node(nodeId, Uuids.toJava(Platform.current().randomUuid()), address);
+        Membership founders = Succession.founders(
+                Membership.founders(List.of(node)),
+                lastIndex,
+                node,
+                node.directoryId().getLeastSignificantBits(),
+                List.of());
+        Uuid directoryId = Uuids.toKafka(founders.voters().get(0).node().directoryId());
+        ClusterState first = state.apply(founders.index(), directoryId);
+        try (FileRaftStore store = FileRaftStore.open(directory)) {
+            new QuorumRecovery(store).commit(founders, ClusterSnapshot.encode(first));
+        }
+        IdentityFile.write(directory, nodeId, new IdentityFile.Identity(directoryId, first.clusterId()));
     }
 
     public QuorumRecovery log() {

@@ -15,6 +15,7 @@ public final class MetadataDirectory {
 
     /** Returns whether the node has logs but no metadata, in which case it may only rejoin its cluster. */
     public static boolean prepare(BrokerConfig config) throws IOException {
+        ClusterReader.refuseUnfinishedRecovery(config.metadataDir());
         if (config.logDirs().size() == 1) {
             Files.createDirectories(config.logDirs().get(0));
         }

@@ -5,6 +5,7 @@ import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.protocol.security.SecurityKeys;
 import io.kagami.protocol.security.SecurityPolicy;
 import io.kagami.protocol.security.ServerChains;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -148,6 +149,11 @@ public final class MirrorCredentials {
         return keyFile.keysIfReadable().stream()
                 .flatMap(secret -> decrypt(secret, mirror, key, stored).stream())
                 .findFirst();
+    }
+
+    /** Durably adds the keys of another file to this node's. */
+    public void copyKeysFrom(Path other) throws IOException {
+        keyFile.restore(new KeyFile(other, Membership.SINGLE_NODE).keys());
     }
 
     /** Reads the key file, so that {@link #scrubKeys} can restore it even if this node never uses a secret. */

@@ -12,6 +12,9 @@ public interface FailoverStore {
     /** The most that one write may have, in names and values. */
     int WRITE_BYTES_MAX = 8 << 20;
 
+    /** The row of {@link Table#CUT} without which there is no cut. */
+    String CUT_HEADER = "h";
+
     /** The codes are stored. */
     enum Table {
         CUT(0),

@@ -86,7 +86,7 @@ public final class QuorumRecovery {
     /** @param state the machine's snapshot at the index of the founders */
     public void commit(Membership founders, byte[] state) {
         Member voter = founders.voters().get(0);
-        long term = stored.hardState().term();
+        long term = Math.max(1, stored.hardState().term());
         store.saveHardState(new HardState(term, null, new Seat(voter.node(), founders, voter.generation(), true)));
         Membership alone = new Membership(founders.index(), founders.voters(), List.of());
         store.installSnapshot(new Snapshot(founders.index(), term, alone, state));

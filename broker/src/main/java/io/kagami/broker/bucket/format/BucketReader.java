@@ -53,7 +53,15 @@ public final class BucketReader {
     }
 
     /** Offsets that cannot be read, because an object is missing or damaged. */
-    public record Loss(long startOffset, long endOffset, BucketException cause) {}
+    public record Loss(long startOffset, long endOffset, BucketException cause) {
+        /** Throws the failure if it is the bucket's, and not an object's. */
+        public static Loss of(long from, long to, BucketException cause) throws BucketException {
+            if (!cause.isLoss()) {
+                throw cause;
+            }
+            return new Loss(from, to, cause);
+        }
+    }
 
     /**
      * Where a range is stored. Each of its offsets lies in one run or loss.
@@ -79,7 +87,7 @@ public final class BucketReader {
             try {
                 layout.runs.addAll(ChunkPages.read(store, page));
             } catch (BucketException e) {
-                layout.losses.add(loss(page.startOffset(), page.endOffset(), e));
+                layout.losses.add(Loss.of(page.startOffset(), page.endOffset(), e));
             }
         }
         layout.runs.addAll(chunks.recent());
@@ -93,25 +101,21 @@ public final class BucketReader {
         long end = head.endOffset();
         try {
             for (Optional<ObjectRef> next = head.tail(); from < Math.min(end, to); ) {
-                ObjectRef pack = next.orElseThrow(
-                        () -> new BucketException(BucketException.Kind.DAMAGED, "", "a tail lacks its first packs"));
+                ObjectRef pack = next.orElseThrow(BucketReader::brokenTail);
                 Directory.Entry entry = entry(pack, partition);
                 packs.add(new ChunkRef(pack, entry.startOffset(), end, entry.maxTimestampMs()));
                 end = Math.min(end, entry.startOffset());
                 next = entry.previous();
             }
         } catch (BucketException e) {
-            layout.losses.add(loss(from, Math.min(end, to), e));
+            layout.losses.add(Loss.of(from, Math.min(end, to), e));
         }
         Collections.reverse(packs);
         layout.runs.addAll(ChunkRef.within(packs, from, to));
     }
 
-    private static Loss loss(long from, long to, BucketException cause) throws BucketException {
-        if (!cause.isLoss()) {
-            throw cause;
-        }
-        return new Loss(from, to, cause);
+    public static BucketException brokenTail() {
+        return new BucketException(BucketException.Kind.DAMAGED, "", "a tail lacks its first packs");
     }
 
     /** Reads the directory of a run. */
@@ -147,7 +151,7 @@ public final class BucketReader {
         }
     }
 
-    private Directory.Entry entry(ObjectRef object, PartitionId partition) throws BucketException {
+    public Directory.Entry entry(ObjectRef object, PartitionId partition) throws BucketException {
         Directory.Entry entry = directory(object).entries().get(partition);
         if (entry == null) {
             throw lacks(object, partition);

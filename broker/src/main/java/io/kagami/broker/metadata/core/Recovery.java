@@ -217,7 +217,7 @@ public final class Recovery {
     }
 
     /** A mirror adopts the epochs of its source, which can be close to the limit. */
-    private static int skip(int epoch) {
+    static int skip(int epoch) {
         return epoch + Math.min(EPOCH_GAP, (Integer.MAX_VALUE - epoch) / 2);
     }
 }

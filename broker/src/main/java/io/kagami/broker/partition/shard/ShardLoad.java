@@ -38,6 +38,13 @@ public final class ShardLoad {
         this.endOffset = view.endOffset();
     }
 
+    /** For a caller that may block. */
+    public void readAll() {
+        while (offset < endOffset) {
+            step();
+        }
+    }
+
     /** Replays one chunk; false when the end is reached. Each step moves on or fails. */
     boolean step() {
         if (offset >= endOffset) {

@@ -7,6 +7,8 @@ import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.tools.command.CommandSyntax;
 import io.kagami.broker.tools.command.StorageTool;
 import io.kagami.log.StorageFault;
+import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.FileDisk;
 import io.kagami.log.disk.FileReason;
 import io.kagami.protocol.Printable;
 import io.kagami.raft.StoreFault;
@@ -37,20 +39,30 @@ public final class BucketCommand {
     }
 
     public static int run(String[] args, PrintStream out, PrintStream err) {
+        return run(args, out, err, new FileDisk());
+    }
+
+    /** @param disk that of the log directories */
+    public static int run(String[] args, PrintStream out, PrintStream err, Disk disk) {
         return run(
                 args,
                 out,
                 err,
-                (config, oldest) -> oldest ? ObjectStores.openOldestVersions(config) : ObjectStores.open(config));
+                (config, oldest) -> oldest ? ObjectStores.openOldestVersions(config) : ObjectStores.open(config),
+                disk);
+    }
+
+    public static int run(String[] args, PrintStream out, PrintStream err, Stores stores) {
+        return run(args, out, err, stores, new FileDisk());
     }
 
     /** @param args begin with the subcommand's name */
-    public static int run(String[] args, PrintStream out, PrintStream err, Stores stores) {
+    private static int run(String[] args, PrintStream out, PrintStream err, Stores stores, Disk disk) {
         String name = args.length == 0 ? "" : args[0];
         try {
             BucketOptions options = new BucketOptions();
             Subcommand command = parse(name, options, args);
-            try (BucketSession session = new BucketSession(options, stores, out, err)) {
+            try (BucketSession session = new BucketSession(options, stores, disk, out, err)) {
                 return command.run(session);
             }
         } catch (CommandRefused e) {
@@ -80,8 +92,9 @@ public final class BucketCommand {
     }
 
     private static Subcommand named(String name) {
-        switch (name) {
+        return switch (name) {
+            case "recover" -> new RecoverBucket();
             default -> throw CommandRefused.usage("unknown subcommand " + Printable.of(name));
-        }
+        };
     }
 }

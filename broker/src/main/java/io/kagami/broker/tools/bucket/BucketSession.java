@@ -5,9 +5,11 @@ import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.config.BucketConfig;
+import io.kagami.log.disk.Disk;
 import io.kagami.protocol.Printable;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -16,18 +18,25 @@ import java.util.TreeMap;
 /** What a subcommand works with: its bucket, the chosen cluster and the terminal. */
 final class BucketSession implements AutoCloseable {
     private static final int CLUSTERS_SHOWN = 20;
+    private static final Duration PATIENCE = Duration.ofMinutes(10);
+    private static final Duration SHORT_PATIENCE = Duration.ofSeconds(15);
 
     private final BucketOptions options;
     private final BucketConfig config;
     private final ObjectStore store;
+    private final ObjectStore impatient;
+    private final Disk disk;
     private final PrintStream out;
     private final PrintStream err;
 
-    BucketSession(BucketOptions options, BucketCommand.Stores stores, PrintStream out, PrintStream err)
+    BucketSession(BucketOptions options, BucketCommand.Stores stores, Disk disk, PrintStream out, PrintStream err)
             throws IOException {
         this.options = options;
         this.config = options.bucket();
-        this.store = new RetryingStore(stores.open(config, options.versions), err::println);
+        ObjectStore opened = stores.open(config, options.versions);
+        this.store = new RetryingStore(opened, PATIENCE, err::println);
+        this.impatient = new RetryingStore(opened, SHORT_PATIENCE, err::println);
+        this.disk = disk;
         this.out = out;
         this.err = err;
     }
@@ -47,6 +56,15 @@ final class BucketSession implements AutoCloseable {
 
     Points points() {
         return new Points(store);
+    }
+
+    /** For requests that the command can do without. */
+    Points impatientPoints() {
+        return new Points(impatient);
+    }
+
+    Disk disk() {
+        return disk;
     }
 
     PrintStream out() {

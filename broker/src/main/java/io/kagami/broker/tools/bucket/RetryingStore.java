@@ -5,6 +5,7 @@ import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.protocol.platform.Platform;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -14,7 +15,6 @@ import java.util.function.Predicate;
 
 /** Repeats requests through throttling and outages, so that a command of several hours survives them. */
 final class RetryingStore implements ObjectStore {
-    private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     /** A server that has never responded is more likely a wrong address. */
     private static final long FIRST_CONTACT_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -24,6 +24,7 @@ final class RetryingStore implements ObjectStore {
     private static final long BACKOFF_MAX_MS = 10_000;
 
     private final ObjectStore store;
+    private final Duration patience;
     private final Consumer<String> warnings;
     private volatile long warningDueNanos;
     private volatile boolean responded;
@@ -33,8 +34,9 @@ final class RetryingStore implements ObjectStore {
         T send() throws BucketException;
     }
 
-    RetryingStore(ObjectStore store, Consumer<String> warnings) {
+    RetryingStore(ObjectStore store, Duration patience, Consumer<String> warnings) {
         this.store = store;
+        this.patience = patience;
         this.warnings = warnings;
     }
 
@@ -49,7 +51,7 @@ final class RetryingStore implements ObjectStore {
                 boolean throttled = e.kind() == BucketException.Kind.THROTTLED;
                 long nowNanos = Platform.nanoTime();
                 if (!(throttled || e.kind() == BucketException.Kind.UNAVAILABLE)
-                        || nowNanos - startNanos > (responded || throttled ? PATIENCE_NANOS : FIRST_CONTACT_NANOS)
+                        || nowNanos - startNanos > (responded || throttled ? patience.toNanos() : FIRST_CONTACT_NANOS)
                         || closed
                         || Thread.currentThread().isInterrupted()) {
                     throw e;

@@ -7,6 +7,7 @@ import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.cut.TopicStanding;
 import io.kagami.mirror.core.cut.TopicStanding.Place;
 import io.kagami.mirror.core.group.GroupPosition;
+import io.kagami.mirror.ports.FailoverStore;
 import io.kagami.mirror.sync.covered.RowCodec;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +24,7 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /** The names and bytes of the rows in which a cut is stored: a header, one for each topic, one for each group and topic, and the standings. */
 final class CutRows {
-    static final String HEADER = "h";
+    static final String HEADER = FailoverStore.CUT_HEADER;
     static final String SCOPE = "n";
     static final String PRODUCERS = "p";
     static final String BOOKMARK = "b";

@@ -1,0 +1,113 @@
+package io.kagami.broker.bucket.format;
+
+import io.kagami.broker.bucket.store.BucketException;
+import io.kagami.broker.metadata.core.BucketHead;
+import io.kagami.broker.metadata.core.ObjectKey;
+import io.kagami.broker.metadata.core.PartitionId;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Reads the offsets that a point has lost from the cluster's other points. A newer one has them if they were uploaded again, and an older one
+ * has what was stored before the lost object. Thread-safe.
+ */
+public final class Substitutes {
+    private static final int CACHED_POINTS = 16;
+
+    private final Points points;
+    private final BucketReader reader;
+    private final Point point;
+    private final Map<PointKey, Map<PartitionId, BucketHead>> cache = new LinkedHashMap<>(CACHED_POINTS, 0.75f, true);
+    private List<PointKey> history;
+
+    public Substitutes(Points points, BucketReader reader, Point point) {
+        this.points = points;
+        this.reader = reader;
+        this.point = point;
+    }
+
+    /** Passes on the batches from the start of the loss, without a gap, and returns the offset that they reach. */
+    public long read(PartitionId partition, BucketReader.Loss loss, BucketReader.Sink sink) throws IOException {
+        AtomicLong reached = new AtomicLong(loss.startOffset());
+        for (BucketHead other : candidates(partition, loss)) {
+            long to = Math.min(loss.endOffset(), other.endOffset());
+            if (reached.get() < to && other.substitutes(point.head(partition), reached.get(), to)) {
+                try {
+                    reader.read(partition, other, reached.get(), to, (piece, batches) -> {
+                        sink.accept(piece, batches);
+                        reached.set(piece.endOffset());
+                    });
+                } catch (BucketException e) {
+                    requireLoss(e);
+                }
+            }
+        }
+        return reached.get();
+    }
+
+    private synchronized List<BucketHead> candidates(PartitionId partition, BucketReader.Loss loss)
+            throws BucketException {
+        if (history == null) {
+            history = points.available(point.key().prefix());
+        }
+        List<BucketHead> heads = new ArrayList<>();
+        newest(partition, loss).ifPresent(heads::add);
+        long round = ObjectKey.parse(loss.cause().key())
+                .map(ObjectKey::round)
+                .orElse(point.key().round());
+        List<PointKey> before =
+                history.stream().filter(key -> key.round() <= round).toList();
+        // The point of the object's own round may need it already.
+        for (PointKey key : before.subList(Math.max(0, before.size() - 2), before.size())) {
+            Optional.ofNullable(heads(key).get(partition)).ifPresent(heads::add);
+        }
+        return heads;
+    }
+
+    /** A head that has ceased to have the range never has it again, which allows a binary search. */
+    private Optional<BucketHead> newest(PartitionId partition, BucketReader.Loss loss) throws BucketException {
+        List<PointKey> left = new ArrayList<>(history);
+        left.removeIf(key -> key.round() <= point.key().round());
+        BucketHead found = null;
+        for (int at = left.size() - 1; !left.isEmpty(); at = left.size() / 2) {
+            Map<PartitionId, BucketHead> heads = heads(left.get(at));
+            BucketHead head = heads.get(partition);
+            if (heads.isEmpty()) {
+                left.remove(at);
+            } else if (head != null && head.substitutes(point.head(partition), loss.startOffset(), loss.endOffset())) {
+                found = head;
+                left = left.subList(at + 1, left.size());
+            } else {
+                left = left.subList(0, at);
+            }
+        }
+        return Optional.ofNullable(found);
+    }
+
+    /** Empty if the point itself is lost. */
+    private Map<PartitionId, BucketHead> heads(PointKey key) throws BucketException {
+        if (!cache.containsKey(key)) {
+            if (cache.size() == CACHED_POINTS) {
+                cache.remove(cache.keySet().iterator().next());
+            }
+            try {
+                cache.put(key, points.read(key).heads());
+            } catch (BucketException e) {
+                requireLoss(e);
+                cache.put(key, Map.of());
+            }
+        }
+        return cache.get(key);
+    }
+
+    private static void requireLoss(BucketException failure) throws BucketException {
+        if (!failure.isLoss()) {
+            throw failure;
+        }
+    }
+}

@@ -1,0 +1,208 @@
+package io.kagami.broker.tools.bucket;
+
+import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.bucket.format.Point;
+import io.kagami.broker.bucket.format.PointState;
+import io.kagami.broker.bucket.store.BucketException;
+import io.kagami.broker.config.ClusterConfig;
+import io.kagami.broker.config.MirrorSecurityConfig;
+import io.kagami.broker.metadata.MetadataRecovery;
+import io.kagami.broker.metadata.core.ClusterState;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.PointRecovery;
+import io.kagami.broker.metadata.core.Registration;
+import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.tools.command.StorageTool;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.credentials.MirrorCredentials;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.security.SecurityFault;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import picocli.CommandLine.Option;
+
+/** {@code kagami bucket recover}: turns a point into the directories of a new cluster of one node. In the bucket, it writes only its pin. */
+final class RecoverBucket implements BucketCommand.Subcommand {
+    @Option(names = "--at")
+    private String at;
+
+    @Option(names = "--topics")
+    private List<String> topics = new ArrayList<>();
+
+    @Option(names = "--key-file")
+    private String keyFile;
+
+    @Option(names = "--without-secrets")
+    private boolean withoutSecrets;
+
+    @Option(names = "--accept-loss")
+    private boolean acceptLoss;
+
+    @Option(names = "--take-over")
+    private boolean takeOver;
+
+    @Option(names = "--dry-run")
+    private boolean dryRun;
+
+    @Override
+    public int run(BucketSession session) throws IOException {
+        if (session.options().config == null) {
+            throw CommandRefused.usage("--config FILE is required; it describes the new node");
+        }
+        TopicChoice selection = new TopicChoice(topics);
+        BrokerConfig config =
+                BrokerConfig.load(Platform.current().path(session.options().config), session.options().overrides);
+        Isolation.requireStandalone(config);
+        try (NewNode node = new NewNode(config, session.disk())) {
+            node.requireEmpty();
+            PointChoice choice =
+                    PointChoice.of(session, at, point -> selection.behind(point).isEmpty());
+            recover(session, config, node, choice, selection);
+        } catch (SecurityFault e) {
+            throw new CommandRefused(e.getMessage());
+        }
+        return StorageTool.OK;
+    }
+
+    private void recover(
+            BucketSession session, BrokerConfig config, NewNode node, PointChoice choice, TopicChoice selection)
+            throws IOException {
+        Point point = choice.point();
+        PointState opened = open(point, config);
+        ClusterState state = opened.state();
+        Isolation.requireApart(config, state, session.points().clusters());
+        String clusterId = Objects.requireNonNullElseGet(
+                config.clusterId(), () -> Platform.current().randomUuid().toString());
+        PointRecovery metadata =
+                new PointRecovery(state, point.key().timeMs(), selection.topics(state), clusterId, !takeOver);
+        Set<PartitionId> behind = selection.behind(point);
+        requireComplete(choice, state, behind);
+        RecoverReport report = new RecoverReport(session, config, metadata);
+        try (LogRecovery logs = new LogRecovery(session, point, metadata, behind, acceptLoss)) {
+            long bytes = logs.plan();
+            report.plan(bytes, opened.missing());
+            node.requireSpace(
+                    bytes,
+                    metadata.topics().stream().mapToInt(TopicImage::partitions).sum());
+            if (dryRun) {
+                session.out().println("Nothing has been changed. To recover, run the command again without --dry-run.");
+                return;
+            }
+            String pin = node.claim();
+            List<PointRecovery.Lost> losses;
+            try {
+                pin(session, pin, point);
+                if (keyFile != null) {
+                    node.installKey(Platform.current().path(keyFile));
+                }
+                losses = logs.run(config, node);
+            } finally {
+                unpin(session, pin);
+            }
+            found(config, metadata, losses);
+            node.release();
+            report.done(losses);
+        }
+    }
+
+    private PointState open(Point point, BrokerConfig config) throws IOException {
+        Path own = config.mirrorSecurity().keyFile();
+        Path file = keyFile == null ? own : Platform.current().path(keyFile);
+        if (keyFile != null && !Files.isRegularFile(file)) {
+            throw new CommandRefused(
+                    "--key-file names no file. It takes the path of a copy of the original's mirror.secrets.key.file.");
+        } else if (keyFile != null && Files.exists(own) && Files.mismatch(file, own) >= 0) {
+            throw new CommandRefused("The new node's key file " + own
+                    + " differs from --key-file. Set mirror.secrets.key.file to another path.");
+        }
+        MirrorSecurityConfig keys =
+                new MirrorSecurityConfig(file, List.of(), List.of(), List.of(), List.of(), List.of());
+        PointState opened =
+                PointState.open(point, Optional.of(keys.credentials(MirrorCredentials.Membership.SINGLE_NODE)));
+        if (!opened.missing().isEmpty() && !withoutSecrets) {
+            throw new CommandRefused("The key file " + file
+                    + (Files.isReadable(file) ? " does not decrypt " : " is missing or unreadable, and is needed for ")
+                    + Texts.some(opened.missing())
+                    + ". Pass the original's mirror.secrets.key.file with --key-file, or recover with --without-secrets"
+                    + " and set them again.");
+        }
+        return opened;
+    }
+
+    private void requireComplete(PointChoice choice, ClusterState state, Set<PartitionId> behind) {
+        if (!behind.isEmpty() && !acceptLoss) {
+            Point point = choice.point();
+            throw new CommandRefused("The point is incomplete for "
+                    + Texts.named(
+                            behind,
+                            id -> LogRecovery.nameOf(state, id) + " (from offset "
+                                    + point.head(id).endOffset() + ", "
+                                    + Printable.of(point.behind().get(id)) + ")")
+                    + ".\nSelect other topics with --topics, or take what exists with --accept-loss."
+                    + choice.lastComplete()
+                            .map(key -> " The last complete point is "
+                                    + Times.duration(point.key().timeMs() - key.timeMs()) + " older: --at "
+                                    + Times.format(key.timeMs()))
+                            .orElse(""));
+        }
+    }
+
+    /** Without a pin, a collection can only make the download fail. So a bucket that takes no writes is no obstacle, and is not awaited. */
+    private static void pin(BucketSession session, String name, Point point) throws BucketException {
+        if (session.options().versions) {
+            return;
+        }
+        try {
+            session.impatientPoints().pin(name, point);
+            session.out().println("The pin " + name + " keeps the point until the download ends.");
+        } catch (BucketException e) {
+            session.points().read(point.key());
+            session.err()
+                    .println("Warning: continuing without a pin, so the point must not expire during the download: "
+                            + e.getMessage());
+        }
+    }
+
+    private static void unpin(BucketSession session, String name) {
+        try {
+            if (!session.options().versions
+                    && !session.impatientPoints().pinsNamed(name).isEmpty()) {
+                session.impatientPoints().unpin(name);
+            }
+        } catch (BucketException e) {
+            session.err()
+                    .println("Warning: the pin " + name + " may remain. Remove it with the pin command and --off: "
+                            + e.getMessage());
+        }
+    }
+
+    private static void found(BrokerConfig config, PointRecovery metadata, List<PointRecovery.Lost> losses) {
+        ClusterConfig node = config.cluster();
+        MetadataRecovery.found(
+                config.metadataDir(),
+                config.nodeId(),
+                node.controllerAddress(),
+                metadata.point().index(),
+                (index, directoryId) -> metadata.result(
+                        index,
+                        new Registration(
+                                config.nodeId(),
+                                directoryId,
+                                true,
+                                Map.of(),
+                                node.rack(),
+                                node.minIsr(),
+                                node.uncleanElection(),
+                                Registration.VERSION),
+                        losses,
+                        Platform.current().wallClock().millis()));
+    }
+}

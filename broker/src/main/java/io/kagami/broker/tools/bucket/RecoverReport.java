@@ -1,0 +1,117 @@
+package io.kagami.broker.tools.bucket;
+
+import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.BucketConfig;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.ClusterState;
+import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.broker.metadata.core.PointRecovery;
+import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.config.MirrorConfig;
+import io.kagami.mirror.core.role.TopicRole;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.CommandContext;
+import io.kagami.protocol.status.CommandText;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** Tells the operator how the recovered cluster differs from the original, and what to run next. */
+record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery metadata) {
+    void plan(long bytes, List<String> missingSecrets) {
+        ClusterState point = metadata.point();
+        List<String> chosen = topics(topic -> true);
+        long all = point.topics().keySet().stream()
+                .filter(name -> !OwnTopics.contains(name))
+                .count();
+        print(chosen.size() + " of " + all + " topics, " + Progress.size(bytes) + ": " + Texts.some(chosen));
+        note("These secrets must be set again", missingSecrets);
+        note(
+                "These topics were being copied again, so an earlier point may have more of them",
+                topics(topic -> topic.role().refill() != TopicRole.Refill.NONE));
+        note("The failover of these topics finishes when the node starts", topics(TopicImage::stopping));
+        note("These topics are no longer pushed, and their target may be ahead", topics(topic -> topic.role()
+                .isPushed()));
+        note("These topics no longer forward writes", topics(topic -> topic.role()
+                .isForwarded()));
+        note("These topics are writable, and their producers must restart", topics(topic -> !topic.role()
+                .isWrittenByMirror()));
+        note(
+                "These dynamic configs of single brokers are dropped",
+                point.brokerConfigs().entrySet().stream()
+                        .filter(broker -> !broker.getKey().equals(ClusterImage.ALL_BROKERS))
+                        .flatMap(broker -> broker.getValue().keySet().stream())
+                        .distinct()
+                        .sorted()
+                        .map(Printable::of)
+                        .toList());
+        if (config.security().authorizer().isEmpty()
+                && point.security().acls().stream().findAny().isPresent()) {
+            print("Note: The point has ACLs, which the node enforces only with authorizer.class.name.");
+        }
+        if (!metadata.frozen() && BucketConfig.of(config).isEmpty()) {
+            print("Note: The server file has no bucket.url, so the new standby has no backup.");
+        }
+    }
+
+    void done(List<PointRecovery.Lost> losses) {
+        losses.stream()
+                .filter(lost -> !lost.fromOffsets().isEmpty())
+                .forEach(lost -> print("Warning: " + lost.cause() + ", as the ledger records: "
+                        + Texts.named(lost.fromOffsets().keySet(), id -> LogRecovery.nameOf(metadata.point(), id)
+                                .toString())));
+        print("Recovered as the cluster " + metadata.clusterId() + ", with one replica of each partition. "
+                + (metadata.frozen()
+                        ? "It is frozen: it mirrors, deletes and uploads nothing."
+                        : "Mirroring and retention resume when it starts."));
+        // An override may be a secret.
+        print(session.options().overrides.isEmpty() ? "Start it:" : "Start it, adding the same --override options:");
+        print("  kagami server --config " + CommandText.quoted(session.options().config));
+        BrokerConfig.HostPort address =
+                Isolation.advertised(config, config.listeners().get(0));
+        List<String> connection = List.of("--bootstrap-server", address.port() == 0 ? "HOST:PORT" : address.toString());
+        List<String> mirrors = metadata.topics().stream()
+                .filter(TopicImage::mirrored)
+                .map(TopicImage::mirror)
+                .distinct()
+                .limit(Texts.NAMES_MAX)
+                .toList();
+        if (!mirrors.isEmpty()) {
+            print(metadata.frozen() ? "Then, to make the mirrored topics writable:" : "Then check it:");
+        }
+        for (String mirror : mirrors) {
+            print("  " + CommandText.of(next(mirror), new CommandContext(mirror, List.of(), connection)));
+        }
+        if (metadata.frozen()) {
+            print("To end the freeze, and resume mirroring, retention and backups:");
+            print("  " + CommandText.of("kagami bucket take-over", new CommandContext(null, List.of(), connection)));
+        }
+    }
+
+    private String next(String mirror) {
+        if (!metadata.frozen()) {
+            return "kagami mirrors check NAME";
+        }
+        return MirrorConfig.keepsCut(metadata.point().mirrors().get(mirror).configs())
+                ? "kagami mirrors failover NAME --topics all --consistent"
+                : "kagami mirrors failover NAME --topics all";
+    }
+
+    private List<String> topics(Predicate<TopicImage> which) {
+        return metadata.topics().stream()
+                .filter(which)
+                .map(TopicImage::name)
+                .filter(name -> !OwnTopics.contains(name))
+                .toList();
+    }
+
+    private void note(String sentence, List<String> names) {
+        if (!names.isEmpty()) {
+            print("Note: " + sentence + ": " + Texts.some(names));
+        }
+    }
+
+    private void print(String line) {
+        session.out().println(line);
+    }
+}

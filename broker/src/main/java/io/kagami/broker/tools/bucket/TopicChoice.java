@@ -1,0 +1,76 @@
+package io.kagami.broker.tools.bucket;
+
+import io.kagami.broker.bucket.format.Point;
+import io.kagami.broker.bucket.format.PointState;
+import io.kagami.broker.metadata.core.ClusterState;
+import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.transaction.TxnTopic;
+import io.kagami.mirror.Texts;
+import io.kagami.protocol.PatternList;
+import io.kagami.protocol.Printable;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.regex.PatternSyntaxException;
+
+/** The topics that {@code --topics} selects. The internal ones are always needed. */
+final class TopicChoice {
+    private final List<Pattern> patterns;
+
+    TopicChoice(List<String> arguments) {
+        this.patterns = arguments.stream()
+                .flatMap(argument -> PatternList.split(argument.replaceAll(",+$", "")).stream())
+                .map(TopicChoice::pattern)
+                .toList();
+    }
+
+    private static Pattern pattern(String word) {
+        try {
+            return word.equalsIgnoreCase("all")
+                    ? Pattern.compile(".*")
+                    : Pattern.compile(word, word.matches("[\\w.-]+") ? Pattern.LITERAL : 0);
+        } catch (PatternSyntaxException e) {
+            throw CommandRefused.usage(
+                    "--topics " + Printable.of(word) + " is not a valid regex: " + e.getDescription());
+        }
+    }
+
+    private boolean includes(TopicImage topic) {
+        return patterns.isEmpty()
+                || OwnTopics.contains(topic.name())
+                || patterns.stream()
+                        .anyMatch(pattern -> pattern.matcher(topic.name()).matches());
+    }
+
+    /** The topics of the new cluster, by name. It has no transaction log, because no transaction or producer continues. */
+    List<TopicImage> topics(ClusterState state) {
+        SortedMap<String, TopicImage> all = new TreeMap<>(state.topics());
+        for (Pattern pattern : patterns) {
+            if (all.keySet().stream().noneMatch(pattern.asMatchPredicate())) {
+                throw new CommandRefused(
+                        "No topic of the point matches " + Printable.of(pattern.pattern()) + ". Its topics are: "
+                                + Texts.some(all.keySet().stream()
+                                        .filter(name -> !OwnTopics.contains(name))
+                                        .toList()) + ". For a deleted topic, choose an earlier point with --at.");
+            }
+        }
+        all.remove(TxnTopic.NAME);
+        return all.values().stream().filter(this::includes).toList();
+    }
+
+    /** The needed partitions that are behind. */
+    Set<PartitionId> behind(Point point) {
+        Set<PartitionId> behind = new TreeSet<>(point.behind().keySet());
+        if (!behind.isEmpty()) {
+            ClusterState state = PointState.withoutSecrets(point);
+            behind.removeIf(id -> state.partition(id).isEmpty()
+                    || !includes(state.topic(id.topicId()).orElseThrow()));
+        }
+        return behind;
+    }
+}
