@@ -66,6 +66,7 @@ final class LocalPartition implements Replica {
     private final SpaceGate space;
     private final MirrorWrites mirrorWrites;
     private final RecordRemover remover;
+    private final ReplicaBackup backup = new ReplicaBackup(this);
     private volatile PartitionLog log;
     /** Who may append when the log can be used. */
     private volatile Mode mode;
@@ -264,6 +265,10 @@ final class LocalPartition implements Replica {
     @Override
     public RecordRemover remover() {
         return remover;
+    }
+
+    ReplicaBackup backup() {
+        return backup;
     }
 
     MirrorWrites mirrorWrites() {

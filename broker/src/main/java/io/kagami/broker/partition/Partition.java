@@ -147,7 +147,7 @@ public interface Partition {
     CompletionStage<Position> appendRestored(long expectedEndOffset, ByteBuffer batches, long removedOffset);
 
     /**
-     * Removes records as far as the holds of the reason allow. A truncation of several replicas changes nothing yet, and completes with what
+     * Removes records as far as the holds of the reason allow. A truncation of several replicas, or with a backup, changes nothing yet, and completes with what
      * the caller must put into the metadata. Fails with IllegalArgumentException if it would take more than was announced.
      */
     CompletionStage<Optional<Truncation>> remove(Removal removal);

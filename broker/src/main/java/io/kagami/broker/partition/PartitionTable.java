@@ -104,6 +104,12 @@ public final class PartitionTable implements Partitions {
         return replica == null || replica.tenure() == Partition.NOT_LEADER ? Optional.empty() : Optional.of(replica);
     }
 
+    public List<BackupSource> backupSources() {
+        return byName.values().stream()
+                .<BackupSource>map(LocalPartition::backup)
+                .toList();
+    }
+
     public List<Replica> replicas() {
         return List.copyOf(byName.values());
     }

@@ -113,7 +113,8 @@ public final class RecordRemover {
         Truncation truncation = removal.shape() == Shape.ALL
                 ? Truncation.restartAt(removal.offset())
                 : Truncations.at(view, removal.offset());
-        if (partition.role().image().replicas().size() > 1) {
+        // The record of a truncation also lowers the log's copy in the bucket.
+        if (partition.role().image().replicas().size() > 1 || holds.isBackedUp()) {
             proposal = Optional.of(new Proposal(truncation, removal.reason()));
             return Optional.of(truncation);
         }

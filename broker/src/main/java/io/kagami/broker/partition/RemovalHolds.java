@@ -53,8 +53,16 @@ final class RemovalHolds {
                 heldAfterStop(partition).any() ? partition.view().startOffset() : NONE;
             case FROZEN -> Freeze.isFrozen(image.get()) ? partition.view().startOffset() : NONE;
             case PUSH -> pushedEnd(partition);
+            case BACKUP_RECORDS -> partition.backup().heldRecords();
+            case BEYOND_BACKUP -> partition.backup().heldCompaction();
+            case BACKUP_TOMBSTONES ->
+                partition.backup().heldTombstones(image.get().bucket());
             case FOLLOWERS -> partition.role().removalBound();
         };
+    }
+
+    boolean isBackedUp() {
+        return image.get().bucket().isActive();
     }
 
     /** Kafka Streams must be able to purge, and an operator to free a full disk. */

@@ -57,6 +57,7 @@ public final class ReplicaRole {
     private CompactionGuard guard = new CompactionGuard();
     private volatile PartitionImage image;
     private volatile int minIsr;
+    private volatile BackupSource.Term term = new BackupSource.Term(0, 0);
     private volatile int tenure = Partition.NOT_LEADER;
     /** Null with one replica. */
     private volatile Watermarks watermarks;
@@ -151,6 +152,14 @@ public final class ReplicaRole {
         return tenure;
     }
 
+    BackupSource.Term term() {
+        return term;
+    }
+
+    private synchronized void beginTerm(long endOffset) {
+        term = new BackupSource.Term(term.number() + 1, endOffset);
+    }
+
     boolean underMinIsr() {
         return watermarks != null && image.isr().size() < minIsr;
     }
@@ -205,6 +214,7 @@ public final class ReplicaRole {
             if (nextTenure != tenure) {
                 failAll(notLeader(), after);
                 guard = new CompactionGuard();
+                beginTerm(view == null ? 0 : view.endOffset());
             }
             if (next.replicas().size() <= 1) {
                 state = null;
@@ -259,6 +269,7 @@ public final class ReplicaRole {
 
     void replaced(LogView view) {
         lease.revoke();
+        beginTerm(view.endOffset());
         update(replica -> replica.replaced(view.startOffset(), view.endOffset(), view.lastStableOffset()));
         announceChange();
     }

@@ -24,6 +24,12 @@ public enum Hold {
     FROZEN,
     /** The target of a push has not confirmed these records, and could miss a tombstone. */
     PUSH,
+    /** A round of the backup is uploading these records. */
+    BACKUP_RECORDS,
+    /** The point that a round of the backup is storing may lack these records, so they must not replace older ones. */
+    BEYOND_BACKUP,
+    /** The backup has not stored these tombstones and transaction markers in chunks. */
+    BACKUP_TOMBSTONES,
     /** A follower has not fetched these tombstones and transaction markers. */
     FOLLOWERS
 }

@@ -33,6 +33,7 @@ public record Removal(Reason reason, Shape shape, long offset, long announcedEnd
                 Hold.CONFIGS,
                 Hold.FROZEN,
                 Hold.CUT_RECORDS,
+                Hold.BACKUP_RECORDS,
                 Hold.LAST_COPY_CLEANUP),
         COMPACTION(
                 Scope.PARTITION,
@@ -41,17 +42,18 @@ public record Removal(Reason reason, Shape shape, long offset, long announcedEnd
                 Hold.CONFIGS,
                 Hold.FROZEN,
                 Hold.BEYOND_CUT,
+                Hold.BEYOND_BACKUP,
                 Hold.PUSH,
                 Hold.LAST_COPY_CLEANUP),
         /** The part of a compaction that removes old tombstones and transaction markers. */
-        TOMBSTONE_EXPIRY(Scope.PARTITION, Hold.FOLLOWERS),
+        TOMBSTONE_EXPIRY(Scope.PARTITION, Hold.FOLLOWERS, Hold.BACKUP_TOMBSTONES),
         /** A repair takes the source's compacted batches. It does not wait for the consistent cut, but discards it. */
         SOURCE_COMPACTION(Scope.PARTITION, Hold.UNCOMMITTED, Hold.PUSH),
         /** A repair has found no intact copy. */
         DAMAGE(Scope.PARTITION),
         DELETE_RECORDS(Scope.PARTITION, Hold.UNCOMMITTED, Hold.LAST_COPY),
         /** A mirror follows its source's log start offset. */
-        SOURCE_DELETION(Scope.PARTITION, Hold.CUT_START, Hold.SOURCE_MISTAKE),
+        SOURCE_DELETION(Scope.PARTITION, Hold.CUT_START, Hold.SOURCE_MISTAKE, Hold.BACKUP_RECORDS),
         /** The source's log starts where this log cannot continue. */
         SOURCE_START(Scope.PARTITION),
         /** The source has lost or replaced mirrored records. */

@@ -11,8 +11,10 @@ import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.mirror.status.RetentionCheck.Verdict;
 import io.kagami.protocol.Causes;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,12 +26,15 @@ final class LogStartFollower {
     private static final long APPEND_WAIT_MS = 2_000;
 
     private static final long REVIEW_RETRY_MS = 10_000;
+    private static final long HOLD_RETRY_MS = 1_000;
 
     private final LeaderContext mirror;
     private final RetentionCheck guard;
     private final DeletionCheck deletions;
     /** The partitions with a move under way, and when it began. */
     private final Map<PartitionFetch, Long> moving = new HashMap<>();
+    /** The partitions whose last move a hold has limited, as that of a backup round does. It is repeated, and appends do not wait for it. */
+    private final Set<PartitionFetch> limited = new HashSet<>();
 
     LogStartFollower(LeaderContext mirror, RetentionCheck guard, DeletionCheck deletions) {
         this.mirror = mirror;
@@ -43,6 +48,7 @@ final class LogStartFollower {
                 || moving.getOrDefault(part, Long.MAX_VALUE)
                         <= mirror.executor().elapsedMs() - APPEND_WAIT_MS
                 || isCopyStart(part, part.sourceStart())
+                || limited.contains(part)
                 || part.heldOffset() < part.sourceStart();
     }
 
@@ -56,7 +62,7 @@ final class LogStartFollower {
     /** The local log start follows the source's, also on idle topics and into the middle of a batch. */
     void follow(PartitionFetch part) {
         Optional<Position> local = mirror.local().position(part.id());
-        if (local.isEmpty() || moving.containsKey(part) || part.isWriting()) {
+        if (local.isEmpty() || moving.containsKey(part) || limited.contains(part) || part.isWriting()) {
             return;
         }
         Position at = local.get();
@@ -132,6 +138,14 @@ final class LogStartFollower {
                                 .addKeyValue("offset", target)
                                 .setCause(Causes.of(failure))
                                 .log("Failed to advance the log start offset to match the source");
+                    } else if (current.getAsBoolean() && moved.startOffset() < target) {
+                        limited.add(part);
+                        mirror.executor().after(HOLD_RETRY_MS, () -> {
+                            limited.remove(part);
+                            if (current.getAsBoolean()) {
+                                follow(part);
+                            }
+                        });
                     } else if (current.getAsBoolean() && part.sourceStart() > target) {
                         follow(part);
                     }

@@ -618,6 +618,10 @@ public enum StatusCode {
     BACKUP_STEP_FAILED("a step of the backup failed, and is retried: {reason}"),
     BACKUP_NO_LEADER("not backed up without a leader"),
     BACKUP_TOPIC_CHANGED("the topic, its leader or its log changed during the backup round, which is repeated"),
+    BACKUP_BACKLOG("older records are still being uploaded"),
+    BACKUP_UPLOAD_SLOW("the upload did not finish within the backup round", Remedy.CHECK_BUCKET),
+    BACKUP_AWAITS_REPLICAS("not backed up until the replicas have confirmed the leader's log", Remedy.CHECK_ISR),
+    BACKUP_LOG_UNREADABLE("the log cannot be read for the backup: {reason}", Remedy.CHECK_DISK),
     BACKUP_WITHOUT_SECRETS("the points lack the SCRAM users and secret broker configs, because {reason}"),
     BACKUP_KEY_DIFFERS(
             "its key file cannot open the secrets that node {coordinator} stores in the points", Remedy.SHARE_KEY_FILE),

@@ -32,6 +32,10 @@ public final class ChunkPages {
         return Envelope.unwrap(copy.path(), store.get(copy.path()), in -> in.list(() -> ChunkRef.read(in)));
     }
 
+    public static void writeCopy(ObjectStore store, ObjectKey copy, List<ChunkRef> chunks) throws BucketException {
+        store.put(copy.path(), List.of(Envelope.wrap(copy.path(), out -> out.list(chunks, chunk -> chunk.write(out)))));
+    }
+
     /**
      * Puts consecutive chunks in the place of whatever the list has at their offsets, and stores the pages that this takes.
      *
@@ -48,11 +52,16 @@ public final class ChunkPages {
             loose.addAll(after.recent());
             return new ChunkList(pages, loose);
         }
-        if (!pages.isEmpty()) {
-            List<ChunkRef> last = read(store, pages.get(pages.size() - 1));
-            if (last.size() < PAGE_CHUNKS) {
+        try {
+            List<ChunkRef> last = pages.isEmpty() ? List.of() : read(store, pages.get(pages.size() - 1));
+            if (!last.isEmpty() && last.size() < PAGE_CHUNKS) {
                 pages.remove(pages.size() - 1);
                 loose.addAll(0, last);
+            }
+        } catch (BucketException e) {
+            // A lost page stays in the list, so that the audit has its range uploaded again.
+            if (!e.isLoss()) {
+                throw e;
             }
         }
         for (int from = 0; from < loose.size(); from += PAGE_CHUNKS) {
@@ -64,11 +73,12 @@ public final class ChunkPages {
 
     private static ChunkList.Page write(ObjectStore store, List<ChunkRef> chunks, String prefix, long round)
             throws BucketException {
-        List<ObjectKey> copies = List.of(ObjectBuilder.newKey(prefix, round), ObjectBuilder.newKey(prefix, round));
+        // An unreadable page protects the objects up to its own round from collection.
+        long newest =
+                chunks.stream().mapToLong(chunk -> chunk.object().key().round()).reduce(round, Math::max);
+        List<ObjectKey> copies = List.of(ObjectBuilder.newKey(prefix, newest), ObjectBuilder.newKey(prefix, newest));
         for (ObjectKey copy : copies) {
-            store.put(
-                    copy.path(),
-                    List.of(Envelope.wrap(copy.path(), out -> out.list(chunks, chunk -> chunk.write(out)))));
+            writeCopy(store, copy, chunks);
         }
         ChunkList all = new ChunkList(List.of(), chunks);
         return new ChunkList.Page(

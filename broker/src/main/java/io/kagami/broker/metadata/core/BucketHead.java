@@ -28,9 +28,36 @@ public record BucketHead(
      * @param startDigest of the record before the start offset, or -1
      * @param compactedTo below it, the copy may lack records that compaction had removed
      * @param removedEnd below it, those may include tombstones and transaction markers
+     * @param last unknown after a truncation
+     * @param lost where the copy has placeholders for damaged batches
      */
-    public record Facts(int startDigest, long compactedTo, long removedEnd) {
+    public record Facts(
+            int startDigest, long compactedTo, long removedEnd, LastBatch last, OffsetRanges lost, Surplus surplus) {
         public static final Facts NONE = new Facts(-1, 0, 0);
+
+        public Facts(int startDigest, long compactedTo, long removedEnd) {
+            this(startDigest, compactedTo, removedEnd, LastBatch.UNKNOWN, OffsetRanges.NONE, Surplus.NONE);
+        }
+
+        private Facts within(long from, long to, int digest) {
+            return new Facts(
+                    digest,
+                    compactedTo,
+                    removedEnd,
+                    last.offset() < to ? last : LastBatch.UNKNOWN,
+                    lost.within(from, to),
+                    surplus);
+        }
+    }
+
+    /**
+     * The records that compaction has removed from the log, but not from the copy.
+     *
+     * @param cleanedTo how far the log was compacted when the copy was last replaced
+     * @param sinceMs when a further compaction was first seen, or 0
+     */
+    public record Surplus(long cleanedTo, long sinceMs) {
+        static final Surplus NONE = new Surplus(0, 0);
     }
 
     public BucketHead {
@@ -49,10 +76,69 @@ public record BucketHead(
     /** The head after a truncation at this metadata index. Its revision changes in any case, which refuses the uploads in flight. */
     public BucketHead truncated(Truncation truncation, long index) {
         long offset = truncation.offset();
-        if (truncation.restarts() || offset < startOffset) {
-            return new BucketHead(index, index, offset, offset, ChunkList.EMPTY, Optional.empty(), 0, Facts.NONE);
+        return (truncation.restarts() ? emptyAt(offset, index) : lowered(offset, index)).withRevision(index);
+    }
+
+    /** The copy up to one of its batches, or nothing for an unknown one. It gets the new generation if that lowers it. */
+    public BucketHead upTo(LastBatch batch, long newGeneration) {
+        long end = Math.max(startOffset, batch.offset() + 1);
+        BucketHead kept = end < endOffset ? lowered(end, newGeneration) : this;
+        return kept.hasOffsets() ? kept.with(batch, facts.surplus) : kept;
+    }
+
+    /** Nothing stays if the dropped records may have replaced earlier ones, because the log may still have those. */
+    private BucketHead lowered(long offset, long newGeneration) {
+        long end = Math.min(offset, endOffset);
+        return offset < Math.max(startOffset, Math.max(facts.compactedTo, facts.removedEnd))
+                ? emptyAt(Math.min(offset, startOffset), newGeneration)
+                : new BucketHead(
+                        revision,
+                        newGeneration,
+                        startOffset,
+                        end,
+                        chunks,
+                        tail,
+                        tailSinceMs,
+                        facts.within(startOffset, end, facts.startDigest));
+    }
+
+    /** The copy of a log that starts at the offset. Only an empty one moves back. */
+    public BucketHead from(long offset) {
+        if (offset == startOffset || (offset < startOffset && hasOffsets())) {
+            return this;
         }
-        return new BucketHead(index, index, startOffset, Math.min(offset, endOffset), chunks, tail, tailSinceMs, facts);
+        return offset >= endOffset || !hasOffsets()
+                ? emptyAt(offset, generation)
+                : new BucketHead(
+                        revision,
+                        generation,
+                        offset,
+                        endOffset,
+                        chunks,
+                        tail,
+                        tailSinceMs,
+                        facts.within(offset, endOffset, -1));
+    }
+
+    private BucketHead emptyAt(long offset, long newGeneration) {
+        return new BucketHead(
+                revision, newGeneration, offset, offset, ChunkList.EMPTY, Optional.empty(), 0, Facts.NONE);
+    }
+
+    public BucketHead with(LastBatch last, Surplus surplus) {
+        return new BucketHead(
+                revision,
+                generation,
+                startOffset,
+                endOffset,
+                chunks,
+                tail,
+                tailSinceMs,
+                new Facts(facts.startDigest, facts.compactedTo, facts.removedEnd, last, facts.lost, surplus));
+    }
+
+    public boolean hasOffsets() {
+        return startOffset < endOffset;
     }
 
     /** Whether this copy has the batches that an older head of its partition has in the range. */
@@ -61,6 +147,7 @@ public record BucketHead(
                 && startOffset <= from
                 && to <= endOffset
                 && facts.removedEnd <= from
+                && !facts.lost.minus(older.facts.lost).within(from, to).any()
                 && facts.compactedTo <= Math.max(from, older.facts.compactedTo);
     }
 
@@ -69,6 +156,9 @@ public record BucketHead(
         chunks.write(out);
         ObjectRef.writeOptional(tail, out);
         out.int64(tailSinceMs).int32(facts.startDigest).int64(facts.compactedTo).int64(facts.removedEnd);
+        out.int64(facts.last.offset()).int32(facts.last.leaderEpoch()).int32(facts.last.crc());
+        facts.lost.write(out);
+        out.int64(facts.surplus.cleanedTo).int64(facts.surplus.sinceMs);
     }
 
     public static BucketHead read(ByteReader in) {
@@ -80,6 +170,12 @@ public record BucketHead(
                 ChunkList.read(in),
                 ObjectRef.readOptional(in),
                 in.int64(),
-                new Facts(in.int32(), in.int64(), in.int64()));
+                new Facts(
+                        in.int32(),
+                        in.int64(),
+                        in.int64(),
+                        new LastBatch(in.int64(), in.int32(), in.int32()),
+                        OffsetRanges.read(in),
+                        new Surplus(in.int64(), in.int64())));
     }
 }
