@@ -29,6 +29,22 @@ mirrorKey:
   # A Secret with mirror-secrets.key, which encrypts the credentials of mirrors. Optional with plaintext.
   secretName: ""
 
+# Continuous backup. The other bucket keys, such as bucket.history.ms, go in config.
+bucket:
+  # s3://BUCKET/PREFIX
+  url: ""
+  # The URL of an S3-compatible server. Empty selects Amazon S3.
+  endpoint: ""
+  region: ""
+  # A Secret whose entry credentials is an AWS credentials file. The nodes reload it.
+  secretName: ""
+  # Uses the AWS SDK's default provider chain instead, such as for the role of the service account.
+  credentialsChain: false
+  # A ReadWriteMany claim that takes the backup instead of S3. Kubernetes starts no pod while it cannot mount the claim.
+  claimName: ""
+
+serviceAccountAnnotations: {}
+
 # Broker configs. They are stored in a ConfigMap, so refer to a secret as ${env:NAME} or ${directory:DIR:FILE}.
 config:
   default.replication.factor: 3

@@ -40,6 +40,20 @@ broker.rack: ${directory:/run/kagami/zone:name}
 {{- if .mirrorKey.secretName }}
 mirror.secrets.key.file: /run/kagami/mirror-key/mirror-secrets.key
 {{- end }}
+{{- with .bucket }}
+{{- if .claimName }}
+bucket.url: file:/backup
+{{- else if .url }}
+bucket.url: {{ quote .url }}
+bucket.credentials: {{ ternary "chain" "/run/kagami/bucket/credentials" (empty .secretName) }}
+{{- with .endpoint }}
+bucket.endpoint: {{ quote . }}
+{{- end }}
+{{- with .region }}
+bucket.region: {{ quote . }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- if not .plaintext }}
 {{- if .tls.combinedPem }}
 ssl.keystore.location: /run/kagami/tls/{{ .tls.combinedPem }}

@@ -15,6 +15,21 @@
     {{- end -}}
   {{- end -}}
 {{- end -}}
+{{- with .bucket -}}
+  {{- if and .url (not (regexMatch `^s3://\w[-.\w]+\w(/[-.=\w]+)*/?$` .url)) -}}
+    {{- $faults = append $faults "bucket.url is not s3://BUCKET/PREFIX. Keys belong in bucket.secretName, and a volume in bucket.claimName." -}}
+  {{- end -}}
+  {{- if and .endpoint (not (regexMatch `^https?://[^/@?#\s]+/?$` .endpoint)) -}}
+    {{- $faults = append $faults "bucket.endpoint is not https://HOST:PORT. Leave out any user and path." -}}
+  {{- end -}}
+  {{- if and .url .claimName -}}
+    {{- $faults = append $faults "bucket.claimName would replace bucket.url. Remove one or the other." -}}
+  {{- else if and .url (eq (empty .secretName) (empty .credentialsChain)) -}}
+    {{- $faults = append $faults "bucket.url needs one source of credentials. Set either bucket.secretName or bucket.credentialsChain=true." -}}
+  {{- else if and (not .url) (or .endpoint .region .secretName .credentialsChain) -}}
+    {{- $faults = append $faults "bucket.url is not set, so the other values for S3 would be ignored. Set it, or remove them." -}}
+  {{- end -}}
+{{- end -}}
 {{- if and .external.addresses (ne (len .external.addresses) (int .replicas)) -}}
   {{- $faults = append $faults (printf "external.addresses has %d entries. List one for each of the %d replicas." (len .external.addresses) (int .replicas)) -}}
 {{- end -}}

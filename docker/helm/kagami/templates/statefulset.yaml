@@ -1,5 +1,7 @@
 {{- $name := include "kagami.name" . -}}
-{{- $secrets := dict "tls" .Values.tls.secretName "sasl" .Values.sasl.secretName "mirror-key" .Values.mirrorKey.secretName -}}
+{{- /* An upgrade with --reuse-values can lack it. */ -}}
+{{- $bucket := .Values.bucket | default dict -}}
+{{- $secrets := dict "tls" .Values.tls.secretName "sasl" .Values.sasl.secretName "mirror-key" .Values.mirrorKey.secretName "bucket" $bucket.secretName -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -110,6 +112,9 @@ spec:
             - {name: {{ $volume }}, mountPath: /run/kagami/{{ $volume }}, readOnly: true}
             {{- end }}
             {{- end }}
+            {{- if $bucket.claimName }}
+            - {name: backup, mountPath: /backup}
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - name: tmp
@@ -128,8 +133,13 @@ spec:
         {{- range $volume, $secret := $secrets }}
         {{- if $secret }}
         - name: {{ $volume }}
-          secret: {secretName: {{ quote $secret }}, defaultMode: 288} # 0440
+          {{- /* A node starts without the bucket's keys. */}}
+          secret: {secretName: {{ quote $secret }}, {{ if eq $volume "bucket" }}optional: true, {{ end }}defaultMode: 288} # 0440
         {{- end }}
+        {{- end }}
+        {{- with $bucket.claimName }}
+        - name: backup
+          persistentVolumeClaim: {claimName: {{ quote . }}}
         {{- end }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:

@@ -26,12 +26,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The Helm chart against Helm and a real API server. {@link ChartClusterIT} runs what it renders. */
 @FullTier
 class ChartIT {
-    private static final String EVERYTHING = Chart.SECURED
-            + ",serviceMonitor.enabled=true,alerts.enabled=true,alerts.labels.release=prometheus"
-            + ",tls.combinedPem=tls-combined.pem,extraEnv[0].name=A,extraEnv[0].value=b,podAnnotations.a=b,external.type=NodePort"
-            + ",external.addresses[0].host=a.example.com,external.addresses[0].port=30000,external.addresses[0].annotations.a=b"
-            + ",external.addresses[1].host=b.example.com,external.addresses[1].port=30001"
-            + ",external.addresses[2].host=c.example.com,external.addresses[2].port=30002";
+    private static final String BUCKET =
+            ",bucket.url=s3://backups/dr,bucket.endpoint=https://s3.example.com,bucket.region=eu-1";
+    private static final String EVERYTHING =
+            Chart.SECURED + BUCKET + ",bucket.secretName=keys,serviceAccountAnnotations.a=b"
+                    + ",serviceMonitor.enabled=true,alerts.enabled=true,alerts.labels.release=prometheus"
+                    + ",tls.combinedPem=tls-combined.pem,extraEnv[0].name=A,extraEnv[0].value=b,podAnnotations.a=b,external.type=NodePort"
+                    + ",external.addresses[0].host=a.example.com,external.addresses[0].port=30000,external.addresses[0].annotations.a=b"
+                    + ",external.addresses[1].host=b.example.com,external.addresses[1].port=30001"
+                    + ",external.addresses[2].host=c.example.com,external.addresses[2].port=30002";
 
     @BeforeEach
     void tools() {
@@ -56,6 +59,10 @@ class ChartIT {
                 "sasl.secretName= | sasl.secretName",
                 "mirrorKey.secretName= | mirrorKey.secretName",
                 "plaintext=true | plaintext",
+                "bucket.url=s3://backups | bucket.secretName",
+                "bucket.secretName=keys | bucket.url",
+                "bucket.url=s3://id:key@backups,bucket.secretName=keys | bucket.url",
+                "bucket.url=s3://backups,bucket.claimName=nfs | bucket.claimName",
                 "replicas=2 | replicas",
                 "replica=3 | replica",
                 "ports.broker=9092 | ports",
@@ -66,6 +73,25 @@ class ChartIT {
         Cli.Result result = Chart.template(Chart.SECURED + "," + change);
         assertThat(result.exitCode()).isEqualTo(1);
         assertThat(result.err()).contains(name);
+    }
+
+    @Test
+    void aBucketIsConfiguredAndItsKeysOrClaimAreMounted() {
+        assertThat(Chart.template(EVERYTHING).ok().out())
+                .contains("bucket.url=s3://backups/dr", "bucket.endpoint=https://s3.example.com", "bucket.region=eu-1")
+                .contains(
+                        "bucket.credentials=/run/kagami/bucket/credentials",
+                        "mountPath: /run/kagami/bucket,",
+                        "\"keys\", optional: true");
+        assertThat(Chart.template(Chart.PLAINTEXT + BUCKET + ",bucket.credentialsChain=true")
+                        .ok()
+                        .out())
+                .contains("bucket.credentials=chain");
+        assertThat(Chart.template(Chart.PLAINTEXT + ",bucket.claimName=nfs")
+                        .ok()
+                        .out())
+                .contains("bucket.url=file:/backup", "mountPath: /backup", "claimName: \"nfs\"");
+        assertThat(Chart.template(Chart.PLAINTEXT + ",bucket=null").ok().out()).doesNotContain("bucket.url");
     }
 
     @Test
