@@ -34,6 +34,7 @@ interface Backend {
 
     Cursor list(String directory, String afterKey);
 
+    /** May include names that have no objects below them. */
     List<String> directories(Call call) throws IOException;
 
     void delete(Call call, List<String> keys) throws IOException;

@@ -10,9 +10,11 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -105,7 +107,7 @@ final class BoundedStore implements ObjectStore {
         for (int emptyPages = 0; emptyPages < EMPTY_PAGES_MAX; emptyPages++) {
             Backend.Page page = run("", cursor::next);
             for (Entry entry : page.entries()) {
-                if (!entry.key().startsWith(directory) || entry.key().compareTo(previous) <= 0) {
+                if (!entry.key().startsWith(directory) || !follows(entry.key(), previous)) {
                     throw new BucketException(
                             Kind.MISCONFIGURED, "", "the server does not list the keys of " + directory + " in order");
                 }
@@ -125,11 +127,16 @@ final class BoundedStore implements ObjectStore {
 
     @Override
     public List<String> directories() throws BucketException {
-        return run("", backend::directories).stream()
-                .filter(BoundedStore::isValid)
-                .distinct()
-                .sorted()
-                .toList();
+        List<String> used = new ArrayList<>();
+        for (String name : new TreeSet<>(run("", backend::directories))) {
+            if (isValid(name)) {
+                list(name + "/", "", first -> {
+                    used.add(name);
+                    return false;
+                });
+            }
+        }
+        return used;
     }
 
     @Override
@@ -222,6 +229,11 @@ final class BoundedStore implements ObjectStore {
             throw new EOFException("the transfer ended early");
         }
         return target;
+    }
+
+    /** SeaweedFS sorts each directory by itself, which puts a/1 before a-b/1. */
+    private static boolean follows(String key, String previous) {
+        return key.compareTo(previous) > 0 || key.replace('/', '\0').compareTo(previous.replace('/', '\0')) > 0;
     }
 
     /** Keys also come from users and from objects, and must not lead out of the URL. */

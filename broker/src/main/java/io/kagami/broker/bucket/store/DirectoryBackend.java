@@ -97,13 +97,7 @@ final class DirectoryBackend implements Backend {
         forEachName(call, "", names::add);
         // The root of a volume also has the file system's own directories.
         names.removeIf(name -> name.startsWith(".") || name.equals("lost+found"));
-        List<String> used = new ArrayList<>();
-        for (String name : names) {
-            if (!list(name + "/", "").next(call).entries().isEmpty()) {
-                used.add(name);
-            }
-        }
-        return used;
+        return names;
     }
 
     @Override

@@ -19,7 +19,8 @@ public interface ObjectStore extends AutoCloseable {
     void read(String key, long position, ByteBuffer target) throws BucketException;
 
     /**
-     * Visits the objects below a directory in the order of their keys, until the visitor returns false.
+     * Visits the objects below a directory in the order of their keys, until the visitor returns false. Servers differ in the order of two
+     * subdirectories if one's name begins with the other's.
      *
      * @param directory ends in a slash
      * @param afterKey only later keys are visited; empty for all

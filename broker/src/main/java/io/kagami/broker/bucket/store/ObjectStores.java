@@ -9,10 +9,12 @@ public final class ObjectStores {
     /** How long a call may go without progress. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
+    private static final Duration BACKOFF = Duration.ofMillis(100);
+
     private ObjectStores() {}
 
     public static ObjectStore open(BucketConfig config) {
-        return create(config, false, TIMEOUT);
+        return create(config, false);
     }
 
     /**
@@ -20,14 +22,14 @@ public final class ObjectStores {
      * removed pins. A directory has only one version.
      */
     public static ObjectStore openOldestVersions(BucketConfig config) {
-        return create(config, true, TIMEOUT);
+        return create(config, true);
     }
 
-    static ObjectStore create(BucketConfig config, boolean oldestVersions, Duration timeout) {
+    private static ObjectStore create(BucketConfig config, boolean oldestVersions) {
         return new BoundedStore(
                 config.isDirectory()
                         ? new DirectoryBackend(Platform.current().path(config.directory()))
-                        : new S3Backend(config, oldestVersions, timeout),
-                timeout);
+                        : new S3Backend(config, oldestVersions, TIMEOUT, BACKOFF),
+                TIMEOUT);
     }
 }

@@ -13,6 +13,7 @@ import java.util.regex.Pattern;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.model.DeleteObjectsResponse;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
@@ -28,10 +29,10 @@ final class S3Backend implements Backend {
     private final boolean oldestVersions;
     private final S3Session session;
 
-    S3Backend(BucketConfig config, boolean oldestVersions, Duration timeout) {
+    S3Backend(BucketConfig config, boolean oldestVersions, Duration timeout, Duration backoff) {
         this.config = config;
         this.oldestVersions = oldestVersions;
-        session = new S3Session(config, timeout);
+        session = new S3Session(config, timeout, backoff);
     }
 
     @Override
@@ -94,11 +95,14 @@ final class S3Backend implements Backend {
                         ObjectIdentifier.builder().key(config.prefix() + key).build())
                 .toList();
         session.send(call, "DeleteObjects", "", s3 -> {
-            List<S3Error> errors = s3.deleteObjects(request -> request.bucket(config.bucket())
-                            .delete(delete -> delete.objects(objects).quiet(true)))
-                    .errors();
+            DeleteObjectsResponse response = s3.deleteObjects(
+                    request -> request.bucket(config.bucket()).delete(delete -> delete.objects(objects)));
+            if (response.deleted().isEmpty() && response.errors().isEmpty()) {
+                throw new S3Failures.Final(
+                        new BucketException(Kind.MISCONFIGURED, "", "the response confirms no deletion"));
+            }
             // The status is 200 even if no key was deleted.
-            for (S3Error error : errors) {
+            for (S3Error error : response.errors()) {
                 if (!"NoSuchKey".equals(error.code())) {
                     throw S3Exception.builder()
                             .statusCode(200)

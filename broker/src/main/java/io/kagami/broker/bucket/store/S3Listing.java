@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CommonPrefix;
 import software.amazon.awssdk.services.s3.model.ListObjectVersionsResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
@@ -21,6 +22,7 @@ final class S3Listing implements Backend.Cursor {
     private final String keyPrefix;
     private final String startAfter;
     private final List<CommonPrefix> commonPrefixes = new ArrayList<>();
+    private boolean listsVersions;
     private String delimiter;
 
     /** The continuation token, or the key marker of a listing of versions. */
@@ -37,13 +39,14 @@ final class S3Listing implements Backend.Cursor {
         this.config = config;
         this.oldestVersions = oldestVersions;
         this.keyPrefix = keyPrefix;
+        listsVersions = oldestVersions;
         startAfter = afterKey.compareTo(keyPrefix) > 0 ? config.prefix() + afterKey : null;
     }
 
     @Override
     public Backend.Page next(Call call) throws BucketException {
         List<Entry> entries = new ArrayList<>();
-        if (oldestVersions) {
+        if (listsVersions) {
             for (ObjectVersion version : nextVersions(call)) {
                 entries.add(entry(version.key(), version.size(), version.lastModified()));
             }
@@ -89,9 +92,25 @@ final class S3Listing implements Backend.Cursor {
                         .delimiter(delimiter)
                         .startAfter(marker == null ? startAfter : null)
                         .continuationToken(marker)));
+        if (marker == null && endsAtDeleteMarkers(call, page)) {
+            listsVersions = true;
+            return List.of();
+        }
         advance(page.isTruncated(), page.nextContinuationToken(), null);
         commonPrefixes.addAll(page.commonPrefixes());
         return page.contents();
+    }
+
+    /** SeaweedFS 4.18 reports the end of a listing when delete markers shorten a page. Its listing of versions is complete. */
+    private boolean endsAtDeleteMarkers(Call call, ListObjectsV2Response page) throws BucketException {
+        String server = page.sdkHttpResponse().firstMatchingHeader("Server").orElse("");
+        return server.startsWith("SeaweedFS") && session.send(call, "GetBucketVersioning", "", this::isVersioned);
+    }
+
+    private boolean isVersioned(S3Client s3) {
+        return s3.getBucketVersioning(request -> request.bucket(config.bucket()))
+                        .status()
+                != null;
     }
 
     private List<ObjectVersion> nextVersions(Call call) throws BucketException {
@@ -106,6 +125,9 @@ final class S3Listing implements Backend.Cursor {
                         .versionIdMarker(versionMarker)));
         advance(page.isTruncated(), page.nextKeyMarker(), page.nextVersionIdMarker());
         commonPrefixes.addAll(page.commonPrefixes());
+        if (!oldestVersions) {
+            return page.versions().stream().filter(ObjectVersion::isLatest).toList();
+        }
         List<ObjectVersion> oldest = new ArrayList<>();
         for (ObjectVersion version : page.versions()) {
             if (oldestSoFar != null && !Objects.equals(oldestSoFar.key(), version.key())) {

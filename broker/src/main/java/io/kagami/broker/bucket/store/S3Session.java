@@ -33,14 +33,17 @@ final class S3Session {
 
     private final BucketConfig config;
     private final Duration timeout;
+    private final Duration backoff;
     private S3Transport transport;
     private S3Client client;
     private DefaultCredentialsProvider chain;
     private boolean closed;
 
-    S3Session(BucketConfig config, Duration timeout) {
+    /** @param backoff before the second attempt */
+    S3Session(BucketConfig config, Duration timeout, Duration backoff) {
         this.config = config;
         this.timeout = timeout;
+        this.backoff = backoff;
     }
 
     /** @param operation S3's name for the request */
@@ -119,14 +122,14 @@ final class S3Session {
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                 .serviceConfiguration(s3 -> s3.pathStyleAccessEnabled(config.pathStyle())
                         .expectContinueThresholdInBytes(EXPECT_CONTINUE_BYTES))
-                .overrideConfiguration(sdk -> sdk.defaultProfileFile(
-                                ProfileFile.aggregator().build())
-                        .retryStrategy(AwsRetryStrategy.standardRetryStrategy().toBuilder()
-                                .maxAttempts(ATTEMPTS)
-                                .backoffStrategy(BackoffStrategy.exponentialDelay(timeout.dividedBy(300), backoffMax))
-                                .throttlingBackoffStrategy(
-                                        BackoffStrategy.exponentialDelay(timeout.dividedBy(60), backoffMax))
-                                .build()));
+                .overrideConfiguration(
+                        sdk -> sdk.defaultProfileFile(ProfileFile.aggregator().build())
+                                .retryStrategy(AwsRetryStrategy.standardRetryStrategy().toBuilder()
+                                        .maxAttempts(ATTEMPTS)
+                                        .backoffStrategy(BackoffStrategy.exponentialDelay(backoff, backoffMax))
+                                        .throttlingBackoffStrategy(
+                                                BackoffStrategy.exponentialDelay(backoff.multipliedBy(5), backoffMax))
+                                        .build()));
         if (!config.endpoint().isEmpty()) {
             builder.endpointOverride(URI.create(config.endpoint()));
         }

@@ -1,0 +1,72 @@
+package io.kagami.broker.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.BrokerConfigReader;
+import io.kagami.broker.ConfigFault;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class BucketConfigTest {
+    @Test
+    void withoutAUrlThereIsNoBucket() {
+        assertThat(BucketConfig.of(load())).isEmpty();
+        assertThat(load("bucket.credentials=chain").warnings()).anyMatch(warning -> warning.contains("bucket.url"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"s3://dr.eu, ''", "s3://dr.eu/, ''", "s3://dr.eu/a/b=1/, a/b=1/"})
+    void aUrlHasABucketAndAPrefix(String url, String prefix) {
+        BucketConfig config = BucketConfig.of(load("bucket.url=" + url, "bucket.credentials=/absent"))
+                .orElseThrow();
+        assertThat(config.bucket()).isEqualTo("dr.eu");
+        assertThat(config.prefix()).isEqualTo(prefix);
+        assertThat(config.pathStyle()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"file:/mnt/a b", "file:///mnt/a b/", "file:/mnt//a b"})
+    void theSpellingsOfADirectoryAreOneUrl(String url) {
+        assertThat(BucketConfig.of(Map.of("bucket.url", url)).url()).isEqualTo("file:/mnt/a b");
+    }
+
+    /** DescribeConfigs shows every value that is accepted. */
+    @ParameterizedTest
+    @CsvSource({
+        "bucket.url, s3://id:canary@bucket",
+        "bucket.url, s3://bucket/a?secret=canary",
+        "bucket.url, https://canary/bucket",
+        "bucket.url, s3://bucket/a/../canary",
+        "bucket.url, s3://bucket//canary",
+        "bucket.url, file://canary/a",
+        "bucket.url, file:canary",
+        "bucket.endpoint, https://id:canary@localhost",
+        "bucket.endpoint, https://localhost/?canary",
+        "bucket.endpoint, canary:9000",
+        "bucket.region, canary/1",
+        "bucket.credentials, id:canary",
+        "bucket.history.ms, 1000"
+    })
+    void anInvalidValueIsRefusedWithoutBeingShown(String key, String value) {
+        assertThatThrownBy(() -> load(key + "=" + value))
+                .isInstanceOf(ConfigFault.class)
+                .hasMessageContainingAll("server.properties:2", key)
+                .hasMessageNotContaining("canary");
+    }
+
+    @Test
+    void theChainIsNoDefault() {
+        assertThatThrownBy(() -> load("bucket.url=s3://bucket")).hasMessageContaining("bucket.credentials");
+    }
+
+    private static BrokerConfig load(String... lines) {
+        return BrokerConfigReader.parse(
+                Stream.concat(Stream.of("log.dirs=data"), Stream.of(lines)).toList(), "server.properties");
+    }
+}
