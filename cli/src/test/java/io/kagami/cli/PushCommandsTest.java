@@ -205,6 +205,7 @@ class PushCommandsTest {
 
     @Test
     void theDemoNeverPushesToTheUsersCluster() {
+        assertThat(shell.run("demo", "--undo", "--source", "127.0.0.1:1")).isEqualTo(2);
         assertThat(shell.run("demo", "--round-trip", "--source", "127.0.0.1:1")).isEqualTo(2);
     }
 }

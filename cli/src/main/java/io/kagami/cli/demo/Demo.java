@@ -64,6 +64,7 @@ public final class Demo implements AutoCloseable {
      * @param nodes of the destination
      * @param roundTrip whether the topics then move to Kagami and back
      * @param disaster whether a bank and a consistent failover replace the sample data and the comparison
+     * @param undo whether a topic is then spoiled on Kafka, and recovered from a bucket
      * @param stays whether both stay up after the check, so that there is something to try
      */
     public record Plan(
@@ -76,7 +77,19 @@ public final class Demo implements AutoCloseable {
             int nodes,
             boolean roundTrip,
             boolean disaster,
-            boolean stays) {}
+            boolean undo,
+            boolean stays) {
+        /** Runs a command of the distribution, which must succeed. */
+        void runTool(String name, Path log, String... arguments) {
+            List<String> line = new ArrayList<>(List.of(arguments));
+            line.add(0, home.resolve("bin").resolve("kagami").toString());
+            try (ChildJvm tool = ChildJvm.start(name, line, log)) {
+                if (tool.exitCode(REQUEST_TIMEOUT.toMillis()) != 0) {
+                    throw new DemoFailed(name + " failed:\n" + ChildJvm.tail(log, 20));
+                }
+            }
+        }
+    }
 
     private final Plan plan;
     private final Screen screen;
@@ -92,7 +105,7 @@ public final class Demo implements AutoCloseable {
         this.steps = new Steps(screen);
     }
 
-    /** Runs everything up to the table, and then the round trip or the failover, if the plan has one. True when all partitions are identical. */
+    /** Runs everything up to the table, and then the round trip, the undo or the failover, if the plan has one. True when all partitions are identical. */
     public boolean run() {
         steps.print("");
         steps.print(screen.bold("Kagami") + " mirrors a Kafka cluster: same topics, same offsets, same bytes.");
@@ -125,6 +138,8 @@ public final class Demo implements AutoCloseable {
                                     + ".");
             if (identical && plan.roundTrip()) {
                 roundTrip(source);
+            } else if (identical && plan.undo()) {
+                undo(source);
             } else if (identical && plan.nodes() > 1 && plan.source() == null) {
                 failOver(source);
             }
@@ -181,7 +196,7 @@ public final class Demo implements AutoCloseable {
                 plan.home(),
                 plan.dir().resolve("kagami"),
                 plan.nodes(),
-                plan.security().brokerConfig());
+                plan.undo() ? Undo.createBucket(plan) : plan.security().brokerConfig());
         steps.done("Started the destination, " + (plan.nodes() == 1 ? "Kagami" : plan.nodes() + " Kagami nodes")
                 + ", at " + kagami.bootstrap());
     }
@@ -297,11 +312,25 @@ public final class Demo implements AutoCloseable {
         steps.print("The topics are back on Apache Kafka at identical offsets. Total time: " + steps.elapsed() + ".");
     }
 
+    private void undo(String source) {
+        steps.print("");
+        try (Wire from = connect(source);
+                Wire to = connect(kagami.bootstrap())) {
+            new Undo(plan, from, to, MIRROR, screen, steps).run(this::connect);
+        } catch (Refused | DemoFailed e) {
+            throw new DemoFailed(e.getMessage() + "\n" + kagami.logTails(), e);
+        }
+        steps.print("");
+        steps.print(
+                "The earlier state is back on Apache Kafka at identical offsets. Total time: " + steps.elapsed() + ".");
+    }
+
     private void export() {
         steps.begin("Exporting topic payments as Kafka log files");
         Path output = plan.dir().resolve("kagami").resolve("export");
-        List<String> command = List.of(
-                plan.home().resolve("bin").resolve("kagami").toString(),
+        plan.runTool(
+                "The export",
+                output.resolveSibling("export.log"),
                 "storage",
                 "export",
                 output.toString(),
@@ -309,11 +338,6 @@ public final class Demo implements AutoCloseable {
                 "payments",
                 "--bootstrap-server",
                 kagami.bootstrap());
-        try (ChildJvm export = ChildJvm.start("The export", command, output.resolveSibling("export.log"))) {
-            if (export.exitCode(REQUEST_TIMEOUT.toMillis()) != 0) {
-                throw new DemoFailed("The export failed:\n" + ChildJvm.tail(export.log(), 20));
-            }
-        }
         steps.done("Exported payments as Kafka log files, the alternative to a costly push");
     }
 

@@ -33,6 +33,7 @@ import picocli.CommandLine.Spec;
             "  kagami demo --nodes 3",
             "  kagami demo --round-trip",
             "  kagami demo --disaster",
+            "  kagami demo --undo",
             "  kagami demo --source kafka1:9093 --command-config client.properties"
         })
 public final class DemoCommand implements Callable<Integer> {
@@ -69,6 +70,12 @@ public final class DemoCommand implements Callable<Integer> {
                     "Instead of the comparison, kill the source under an exactly-once bank, fail over consistently and audit its books. Cannot be used with --source or --round-trip.")
     private boolean disaster;
 
+    @Option(
+            names = "--undo",
+            description =
+                    "After the comparison, spoil a topic on Kafka and bring back its earlier state from a backup. Cannot be used with --source, --round-trip or --disaster.")
+    private boolean undo;
+
     @Option(names = "--once", description = "Exit after the comparison, with code 0 if all partitions are identical.")
     private boolean once;
 
@@ -99,6 +106,11 @@ public final class DemoCommand implements Callable<Integer> {
         if (disaster) {
             checkDisaster();
         }
+        if (undo && (source != null || roundTrip || disaster)) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--undo spoils a topic of its own source, so it cannot be used with --source, --round-trip or --disaster");
+        }
         String home = System.getProperty("kagami.home");
         if (home == null) {
             throw new DemoFailed("Cannot locate the Kagami distribution. Start the demo with bin/kagami demo.");
@@ -119,6 +131,7 @@ public final class DemoCommand implements Callable<Integer> {
                         nodes,
                         roundTrip,
                         disaster,
+                        undo,
                         !once),
                 screen);
         Ending ending = new Ending(demo, data);

@@ -78,6 +78,17 @@ final class MirrorRun {
         }
     }
 
+    /** Runs a command that must succeed for every topic. */
+    List<TopicResult> command(String verb, PrivateApi api, List<String> topics, String... options) {
+        MirrorResponse response = wire.mirrors(
+                api, new MirrorTopicsRequest(mirror, topics, List.of(), List.of(options)), MirrorResponse.class);
+        wire.check(response.errorCode(), response.errorMessage(), "Cannot " + verb + " the topics");
+        response.topics()
+                .forEach(topic -> wire.check(
+                        topic.errorCode(), topic.errorMessage(), "Cannot " + verb + " topic " + topic.topic()));
+        return response.topics();
+    }
+
     /** Bytes that the mirror has appended. */
     long bytes() {
         return progress.bytes();

@@ -13,8 +13,6 @@ import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Groups;
 import io.kagami.cli.wire.Offsets;
 import io.kagami.cli.wire.Wire;
-import io.kagami.protocol.MirrorMessages.MirrorResponse;
-import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.records.BatchBuilder;
@@ -25,9 +23,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -70,13 +66,14 @@ final class RoundTrip {
         Map<TopicPartition, Long> position = commitOnKagami();
         // After the handover, Kagami has a copy of Kafka's log, and comparing that would prove nothing.
         steps.begin("Reading the visible records from Kagami");
-        Map<TopicPartition, VisibleRecords> all = readAll(kagami);
+        Map<TopicPartition, VisibleRecords> all = VisibleRecords.readAll(kagami, topics);
         Map<TopicPartition, VisibleRecords> unread = VisibleRecords.read(kagami, position);
-        steps.done("Read " + count(all) + " visible records from Kagami");
+        steps.done("Read " + VisibleRecords.total(all) + " visible records from Kagami");
         handOver();
         steps.begin("Reading the visible records from Kafka");
-        requireEqual(all, readAll(kafka));
-        steps.done("Kafka has the same " + count(all) + " records: offsets, keys, values, headers, timestamps");
+        VisibleRecords.requireEqual(all, VisibleRecords.readAll(kafka, topics));
+        steps.done("Kafka has the same " + VisibleRecords.total(all)
+                + " records: offsets, keys, values, headers, timestamps");
         continueGroup(unread);
         mirrorAgain(all.size());
     }
@@ -155,9 +152,9 @@ final class RoundTrip {
     private void continueGroup(Map<TopicPartition, VisibleRecords> unread) {
         steps.begin("Consuming from Kafka as group " + GROUP);
         long offset = new Groups(kafka).committed(GROUP).getOrDefault(ORDERS, 0L);
-        requireEqual(unread, VisibleRecords.read(kafka, Map.of(ORDERS, offset)));
+        VisibleRecords.requireEqual(unread, VisibleRecords.read(kafka, Map.of(ORDERS, offset)));
         steps.done("Group " + GROUP + " continued at offset " + Numbers.count(offset) + " on Kafka: it read the "
-                + count(unread) + " remaining records");
+                + VisibleRecords.total(unread) + " remaining records");
     }
 
     private void mirrorAgain(int partitions) {
@@ -166,8 +163,8 @@ final class RoundTrip {
         produce(kafka, ORDERS);
         awaitEqualEnds(partitions);
         Map<TopicPartition, VisibleRecords> mirrored = VisibleRecords.read(kagami, from);
-        requireEqual(VisibleRecords.read(kafka, from), mirrored);
-        steps.done("Kagami is the standby again, and has mirrored " + count(mirrored) + " new records");
+        VisibleRecords.requireEqual(VisibleRecords.read(kafka, from), mirrored);
+        steps.done("Kagami is the standby again, and has mirrored " + VisibleRecords.total(mirrored) + " new records");
     }
 
     /** A lag of 0 may have been measured before the last write. */
@@ -177,13 +174,7 @@ final class RoundTrip {
     }
 
     private List<TopicResult> command(String verb, PrivateApi api, String... options) {
-        MirrorResponse response = kagami.mirrors(
-                api, new MirrorTopicsRequest(mirror, topics, List.of(), List.of(options)), MirrorResponse.class);
-        kagami.check(response.errorCode(), response.errorMessage(), "Cannot " + verb + " the topics");
-        response.topics()
-                .forEach(topic -> kagami.check(
-                        topic.errorCode(), topic.errorMessage(), "Cannot " + verb + " topic " + topic.topic()));
-        return response.topics();
+        return new MirrorRun(kagami, mirror, screen, steps).command(verb, api, topics, options);
     }
 
     /** Produces one batch of each codec. */
@@ -210,25 +201,5 @@ final class RoundTrip {
 
     private Map<TopicPartition, Long> ends(Wire cluster) {
         return new Offsets(cluster).ends(cluster.metadata(topics));
-    }
-
-    private Map<TopicPartition, VisibleRecords> readAll(Wire cluster) {
-        return VisibleRecords.read(cluster, new Offsets(cluster).starts(cluster.metadata(topics)));
-    }
-
-    private static String count(Map<TopicPartition, VisibleRecords> records) {
-        return Numbers.count(
-                records.values().stream().mapToLong(VisibleRecords::count).sum());
-    }
-
-    private static void requireEqual(
-            Map<TopicPartition, VisibleRecords> expected, Map<TopicPartition, VisibleRecords> found) {
-        Stream.concat(expected.keySet().stream(), found.keySet().stream())
-                .filter(partition -> !Objects.equals(expected.get(partition), found.get(partition)))
-                .findFirst()
-                .ifPresent(partition -> {
-                    throw new DemoFailed("The clusters differ in " + partition + ": expected " + expected.get(partition)
-                            + ", but found " + found.get(partition));
-                });
     }
 }

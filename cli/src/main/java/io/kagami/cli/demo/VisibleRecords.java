@@ -1,5 +1,6 @@
 package io.kagami.cli.demo;
 
+import io.kagami.cli.view.Numbers;
 import io.kagami.cli.wire.Offsets;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClusterMetadata;
@@ -17,7 +18,9 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -45,6 +48,25 @@ record VisibleRecords(long count, long endOffset, String digest) {
             visible.put(partition, of(log::next, offset, end));
         });
         return visible;
+    }
+
+    static Map<TopicPartition, VisibleRecords> readAll(Wire cluster, List<String> topics) {
+        return read(cluster, new Offsets(cluster).starts(cluster.metadata(topics)));
+    }
+
+    static String total(Map<TopicPartition, VisibleRecords> records) {
+        return Numbers.count(
+                records.values().stream().mapToLong(VisibleRecords::count).sum());
+    }
+
+    static void requireEqual(Map<TopicPartition, VisibleRecords> expected, Map<TopicPartition, VisibleRecords> found) {
+        Stream.concat(expected.keySet().stream(), found.keySet().stream())
+                .filter(partition -> !Objects.equals(expected.get(partition), found.get(partition)))
+                .findFirst()
+                .ifPresent(partition -> {
+                    throw new DemoFailed("The clusters differ in " + partition + ": expected " + expected.get(partition)
+                            + ", but found " + found.get(partition));
+                });
     }
 
     /** The visible values of a topic whose logs start at offset 0, as text. */

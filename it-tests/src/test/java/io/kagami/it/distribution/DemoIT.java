@@ -87,6 +87,21 @@ class DemoIT {
 
     @Test
     @FullTier
+    void aSpoiledTopicReturnsFromTheBucket() {
+        Cli.Result result = Cli.run(
+                Checkout.distribution().resolve("bin/kagami").toString(),
+                List.of("demo", "--once", "--undo"),
+                Map.of(),
+                2 * TIMEOUT_SECONDS);
+        Announce.say(result.out());
+        assertIdentical(result);
+        assertThat(result.out())
+                .containsSubsequence(
+                        "Spoiled orders", "earlier 30,000 records", "back at offset 9,000", "copied orders again");
+    }
+
+    @Test
+    @FullTier
     void theBooksBalanceAfterTheSourceIsKilledUnderABank() {
         Cli.Result result = Cli.run(
                 Checkout.distribution().resolve("bin/kagami").toString(),

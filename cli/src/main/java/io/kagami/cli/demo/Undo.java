@@ -1,0 +1,203 @@
+package io.kagami.cli.demo;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.kagami.cli.file.FileReason;
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.wire.Groups;
+import io.kagami.cli.wire.Offsets;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.client.admin.TopicCalls;
+import io.kagami.protocol.records.BatchBuilder;
+import io.kagami.protocol.records.Codec;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * The demo after the sample data is mirrored: a topic is spoiled on Kafka, and its earlier state returns from the bucket.
+ * Each step throws {@link DemoFailed} unless its result is the one that it prints. Blocks; for one thread.
+ */
+record Undo(Demo.Plan plan, Wire kafka, Wire standby, String mirror, Screen screen, Steps steps) {
+    private static final String TOPIC = "orders";
+    private static final List<String> TOPICS = List.of(TOPIC);
+    private static final TopicPartition SPOILED = new TopicPartition(TOPIC, 1);
+    private static final String GROUP = "billing";
+    private static final int BAD_RECORDS = 500;
+    private static final long DELETED_RECORDS = 5_000;
+    private static final int WAIT_MS = 120_000;
+
+    /** A failover uses synced offsets only when the mirror has confirmed that it has the records before them. */
+    private static final long COVERED_MS = 3_000;
+
+    /** The group is the time. The name of an incomplete point has a suffix. */
+    private static final Pattern COMPLETE_POINT = Pattern.compile("\\p{XDigit}+-(\\d+)-\\p{XDigit}+");
+
+    /** Creates a directory as the bucket, and returns the standby's settings for it. */
+    static Map<String, String> createBucket(Demo.Plan plan) {
+        try {
+            return Map.of(
+                    "bucket.url",
+                    Files.createDirectories(bucket(plan)).toUri().toString(),
+                    "bucket.interval.ms",
+                    "1000");
+        } catch (IOException e) {
+            throw new DemoFailed("Cannot create " + bucket(plan) + ": " + FileReason.of(e), e);
+        }
+    }
+
+    private static Path bucket(Demo.Plan plan) {
+        return plan.dir().resolve("kagami").resolve("bucket");
+    }
+
+    void run(Function<String, Wire> connect) {
+        Map<TopicPartition, VisibleRecords> records = VisibleRecords.readAll(kafka, TOPICS);
+        Map<TopicPartition, Long> offsets = committed(kafka);
+        Instant before = awaitPoint();
+        spoil();
+        try (KagamiNodes recovered = recover(before);
+                Wire frozen = connect.apply(recovered.bootstrap())) {
+            pushBack(frozen);
+        }
+
+        steps.begin("Reading " + TOPIC + " from Kafka");
+        VisibleRecords.requireEqual(records, VisibleRecords.readAll(kafka, TOPICS));
+        if (!committed(kafka).equals(offsets)) {
+            throw new DemoFailed("Group " + GROUP + " has the offsets " + committed(kafka) + " instead of " + offsets);
+        }
+        steps.done("Kafka has the earlier " + VisibleRecords.total(records) + " records, and group " + GROUP
+                + " is back at offset " + Numbers.count(offsets.get(SPOILED)));
+        replaceOnStandby(records);
+    }
+
+    private Instant awaitPoint() {
+        steps.begin("Backing up to the bucket");
+        awaitStandby();
+        long syncedMs = steps.nowMs() + COVERED_MS;
+        await("a complete point", () -> newestPointMs() > syncedMs);
+        steps.done("Backed up all topics and groups to a directory that serves as the bucket");
+        return Instant.ofEpochMilli(steps.nowMs());
+    }
+
+    private long newestPointMs() {
+        return namesIn(bucket(plan))
+                .flatMap(cluster -> namesIn(bucket(plan).resolve(cluster).resolve("points")))
+                .map(COMPLETE_POINT::matcher)
+                .filter(Matcher::matches)
+                .mapToLong(name -> Long.parseLong(name.group(1)))
+                .max()
+                .orElse(-1);
+    }
+
+    private static Stream<String> namesIn(Path directory) {
+        return Stream.of(Objects.requireNonNullElse(directory.toFile().list(), new String[0]));
+    }
+
+    private void spoil() {
+        steps.begin("Spoiling " + TOPIC + " on Kafka");
+        SourceWriter writer = new SourceWriter(kafka);
+        writer.findLeaders(TOPIC);
+        BatchBuilder batch = new BatchBuilder(Codec.NONE);
+        for (int i = 0; i < BAD_RECORDS; i++) {
+            batch.append(steps.nowMs(), UTF_8.encode("bad-" + i), UTF_8.encode("{\"total\":-1}"), List.of());
+        }
+        writer.produce(TOPIC, SPOILED.partition(), batch.build(), null);
+        writer.flush();
+        writer.deleteRecords(TOPIC, SPOILED.partition(), DELETED_RECORDS);
+        writer.commit(GROUP, TOPIC, Map.of(SPOILED.partition(), ends(kafka).get(SPOILED)));
+        steps.done("Spoiled " + TOPIC + " on Kafka: " + BAD_RECORDS + " bad records, " + Numbers.count(DELETED_RECORDS)
+                + " deleted ones, a group reset");
+
+        steps.begin("Waiting for the standby");
+        awaitStandby();
+        steps.done("The standby has mirrored the bad records and the reset");
+    }
+
+    private KagamiNodes recover(Instant at) {
+        steps.begin("Recovering " + TOPIC + " from the bucket");
+        Path dir = bucket(plan).resolveSibling("recovered");
+        Path config = dir.resolve("recover.properties");
+        try {
+            Files.createDirectories(dir);
+            Files.write(
+                    config,
+                    List.of(
+                            "log.dirs=" + dir.resolve("data"),
+                            "bucket.url=" + bucket(plan).toUri()));
+        } catch (IOException e) {
+            throw new DemoFailed("Cannot write " + config + ": " + FileReason.of(e), e);
+        }
+        plan.runTool(
+                "The recovery",
+                dir.resolve("recover.log"),
+                "bucket",
+                "recover",
+                "--config",
+                config.toString(),
+                "--at",
+                at.toString(),
+                "--topics",
+                TOPIC);
+        KagamiNodes recovered = KagamiNodes.start(plan.home(), dir, 1, Map.of());
+        steps.done("Recovered " + TOPIC + " from before the mistake into a second, frozen Kagami");
+        return recovered;
+    }
+
+    private void pushBack(Wire frozen) {
+        steps.begin("Pushing the recovered topic to Kafka");
+        MirrorRun run = new MirrorRun(frozen, mirror, screen, steps);
+        run.command("fail over", PrivateApi.STOP_MIRROR_TOPICS, TOPICS);
+        run.command("push", PrivateApi.PUSH_MIRROR_TOPICS, TOPICS, "recreate");
+        run.command("hand over", PrivateApi.HAND_OVER_MIRROR_TOPICS, TOPICS);
+        steps.done("Pushed it to Kafka in place of the spoiled topic, and handed it over");
+    }
+
+    /** The topic has a new ID on Kafka, so the standby keeps the spoiled one until that is deleted. Discovery then finds the new one. */
+    private void replaceOnStandby(Map<TopicPartition, VisibleRecords> records) {
+        steps.begin("Replacing the standby's copy");
+        new MirrorRun(standby, mirror, screen, steps)
+                .command("fail over", PrivateApi.STOP_MIRROR_TOPICS, TOPICS, "force");
+        standby.value(
+                standby.callAny(TopicCalls.delete(
+                        standby.metadata(TOPICS).topics().get(TOPIC).topicId(), WAIT_MS)),
+                "Cannot delete " + TOPIC + " on the standby");
+        awaitStandby();
+        VisibleRecords.requireEqual(records, VisibleRecords.readAll(standby, TOPICS));
+        steps.done("The standby kept running, and has copied " + TOPIC + " again");
+    }
+
+    private void awaitStandby() {
+        await(
+                "the standby",
+                () -> committed(standby).equals(committed(kafka))
+                        && ends(standby).equals(ends(kafka)));
+    }
+
+    private void await(String what, BooleanSupplier condition) {
+        for (long deadlineMs = steps.nowMs() + WAIT_MS; !condition.getAsBoolean(); SourceWriter.pause()) {
+            if (steps.nowMs() > deadlineMs) {
+                throw new DemoFailed("Timed out after " + WAIT_MS / 1000 + " s waiting for " + what);
+            }
+        }
+    }
+
+    private static Map<TopicPartition, Long> committed(Wire cluster) {
+        return new Groups(cluster).committed(GROUP);
+    }
+
+    private static Map<TopicPartition, Long> ends(Wire cluster) {
+        return new Offsets(cluster).ends(cluster.metadata(TOPICS));
+    }
+}
