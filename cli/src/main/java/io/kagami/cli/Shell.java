@@ -2,6 +2,7 @@ package io.kagami.cli;
 
 import io.kagami.cli.admin.AdminCommands;
 import io.kagami.cli.bucket.BucketCommand;
+import io.kagami.cli.bucket.TakeOverCommand;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.demo.DemoCommand;
 import io.kagami.cli.demo.DemoFailed;
@@ -75,7 +76,8 @@ public final class Shell implements Callable<Integer> {
                 .addSubcommand(new CommandLine(new StorageCommand())
                         .addSubcommand(new StorageExportCommand(screen, clusters))
                         .addSubcommand(new StorageScrubCommand(screen, clusters)))
-                .addSubcommand(new BucketCommand())
+                .addSubcommand(
+                        new CommandLine(new BucketCommand()).addSubcommand(new TakeOverCommand(screen, clusters)))
                 .addSubcommand(new CommandLine(new SalvageCommand(screen))
                         .addSubcommand(new SalvageProduceCommand(screen, clusters)))
                 .addSubcommand(new DemoCommand(screen))

@@ -7,16 +7,20 @@ import io.kagami.broker.BrokerConfigReader;
 import io.kagami.broker.api.BrokerSetting;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.ClusterState;
+import io.kagami.broker.metadata.core.ConfigRecord;
 import io.kagami.broker.metadata.core.Refusal;
 import io.kagami.broker.metadata.core.Registration;
 import io.kagami.broker.metadata.core.ReplicationChange.BrokerRegistered;
 import io.kagami.broker.server.DynamicBrokerConfig;
+import io.kagami.protocol.status.FrozenMark;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -27,12 +31,18 @@ class BrokerConfigsTest {
 
     /** Of node 1, in a cluster that can only be read. */
     private static BrokerConfigs configs(int nodes) {
+        return configs(nodes, Map.of());
+    }
+
+    private static BrokerConfigs configs(int nodes, Map<String, String> clusterWide) {
         ClusterState state = ClusterState.EMPTY;
         for (int id = 1; id <= nodes; id++) {
             Registration node =
                     new Registration(id, new Uuid(1, id), true, Map.of(), null, 1, false, Registration.VERSION);
             state = state.apply(id, new BrokerRegistered(node, -1)).state();
         }
+        state = state.apply(nodes + 1, new ConfigRecord.BrokerConfigChanged("", clusterWide))
+                .state();
         Map<String, Object> getters = Map.of("image", state, "nodeId", 1);
         Cluster cluster = (Cluster) Proxy.newProxyInstance(
                 Cluster.class.getClassLoader(),
@@ -58,6 +68,30 @@ class BrokerConfigsTest {
         };
         Refusal refusal = configs(nodes).alter(broker, change, true).join();
         assertThat(refusal != null).as("%s", refusal).isEqualTo(refused);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"''", "1"})
+    void clientsCannotFreezeACluster(String broker) {
+        ConfigEdits.Changes change = (keys, now, changes) -> {
+            changes.put(FrozenMark.KEY, "1");
+            return Optional.empty();
+        };
+        assertThat(configs(1).alter(broker, change, true).join().errorCode()).isEqualTo(Errors.INVALID_REQUEST.code());
+    }
+
+    @Test
+    void aToolThatReplacesAllConfigsDoesNotSeeTheFreeze() {
+        BrokerConfigs frozen = configs(1, Map.of(FrozenMark.KEY, "7"));
+        assertThat(frozen.describe("", null, false, false).configs()).isEmpty();
+        assertThat(frozen.describe("", Set.of(FrozenMark.KEY), false, false).configs())
+                .singleElement()
+                .matches(config -> config.value().equals("7"));
+        ConfigEdits.Changes replacement = (keys, now, changes) -> {
+            assertThat(now).isEmpty();
+            return Optional.empty();
+        };
+        assertThat(frozen.alter("", replacement, true).join()).isNull();
     }
 
     @ParameterizedTest

@@ -55,7 +55,10 @@ public final class MirrorSummary {
         TopicSummary worst = Collections.min(
                 topics, Comparator.comparing(topic -> topic.state().rank()));
         boolean disconnected = mirror.health() != null && !mirror.health().isConnected();
-        return worst.state().rank() == Rank.COPYING && disconnected ? "DISCONNECTED" : worst.stateName();
+        if (worst.state().rank() != Rank.COPYING || !disconnected) {
+            return worst.stateName();
+        }
+        return mirror.health().isFrozen() ? "FROZEN" : "DISCONNECTED";
     }
 
     private Map<String, Long> topicsByState() {

@@ -91,7 +91,10 @@ public record ChangeScreen(MirrorResponse response) {
                     + names(changed));
         }
         complete(answer, "The command did not complete for");
-        if (!changed.isEmpty() && refused().isEmpty() && change.afterwards != null) {
+        if (!changed.isEmpty()
+                && refused().isEmpty()
+                && change.afterwards != null
+                && having(StatusCode.FROZEN_HANDOVER).isEmpty()) {
             answer.fact("From now on", change.afterwards);
         }
         List<TopicResult> paused = having(StatusCode.TOPIC_PAUSED);

@@ -92,7 +92,7 @@ public final class MirrorScreen {
         }
         // After a failover of all topics, the connection to the source is no concern.
         if (health.isFrozen() || (!health.isConnected() && !hasFailedOver())) {
-            if (outage) {
+            if (outage && !health.isFrozen()) {
                 answer.verdict(Outage.verdict(health.source()));
             }
             answer.fact(

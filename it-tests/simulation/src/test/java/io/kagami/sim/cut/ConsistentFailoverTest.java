@@ -171,6 +171,19 @@ class ConsistentFailoverTest {
         assertThat(assertRefused(ALL, StatusCode.CUT_UNPROVEN).values()).containsEntry(Notice.CAUSE, cause.name());
     }
 
+    @Test
+    void aFrozenClusterFailsOverToTheCutOfItsPoint() {
+        simulate(() -> {
+            startWithCut();
+            tangle(2);
+            world.freeze();
+            world.source.log(LAGGING.topic(), LAGGING.partition()).delayMs = 0;
+            world.run(20_000);
+            failOver();
+            assertUntangled();
+        });
+    }
+
     /** Records and offsets arrive, and the ordinary failover works. */
     private void assertMirrorsWithoutCut() {
         pipelines.hold();

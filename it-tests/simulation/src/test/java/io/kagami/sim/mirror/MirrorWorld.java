@@ -1,11 +1,14 @@
 package io.kagami.sim.mirror;
 
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.ConfigRecord;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.config.ConfigRules;
+import io.kagami.protocol.status.FrozenMark;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.SourceLog.Batch;
@@ -261,6 +264,18 @@ public final class MirrorWorld {
         } else {
             node.kill();
         }
+    }
+
+    /** Restarts the cluster as if it had been recovered from a point of this moment. */
+    public void freeze() {
+        Node node = world.nodes().get(0);
+        var mark = new ConfigRecord.BrokerConfigChanged(
+                ClusterImage.ALL_BROKERS,
+                Map.of(FrozenMark.KEY, Long.toString(node.machine().wallMs())));
+        node.process()
+                .call(() -> node.cluster().propose(mark).toCompletableFuture().join());
+        run(1_000);
+        crash(false);
     }
 
     /** Starts the nodes that are down, and waits until all are ready. */

@@ -163,7 +163,7 @@ public final class ReadinessCheck {
     }
 
     private List<LocalTopic> stopped() {
-        return selection.leftStopped(mirror, source);
+        return mirror.isFrozen() ? List.of() : selection.leftStopped(mirror, source);
     }
 
     private void onTopics(ClusterMetadata metadata) {
