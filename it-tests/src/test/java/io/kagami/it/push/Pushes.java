@@ -194,8 +194,12 @@ final class Pushes implements AutoCloseable {
 
     /** The records in the salvage files that the ledger names. It must have no other entries. */
     List<VisibleRecord> salvaged(Path logDirectory) throws IOException {
+        return salvaged(ledger(), logDirectory);
+    }
+
+    static List<VisibleRecord> salvaged(List<Map<String, Object>> ledger, Path logDirectory) throws IOException {
         List<VisibleRecord> records = new ArrayList<>();
-        for (Map<String, Object> entry : ledger()) {
+        for (Map<String, Object> entry : ledger) {
             assertThat(entry).containsEntry("kind", "TARGET_SALVAGED");
             TopicPartition partition =
                     new TopicPartition((String) entry.get("topic"), ((Number) entry.get("partition")).intValue());

@@ -3,9 +3,6 @@ package io.kagami.it.push;
 import static io.kagami.it.support.KagamiCluster.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.it.support.Announce;
-import io.kagami.it.support.Checkout;
-import io.kagami.it.support.Cli;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.FullTier;
@@ -201,14 +198,6 @@ class UndoGuideIT {
     }
 
     private String run(String command) {
-        Map<String, String> environment = Map.of(
-                "PATH",
-                Checkout.distribution().resolve("bin") + ":" + System.getenv("PATH"),
-                "KAGAMI_BOOTSTRAP_SERVER",
-                nodes.bootstrap());
-        Cli.Result result = Cli.run("sh", List.of("-ec", command), environment, 240);
-        Announce.say(command + "\n" + result.out() + result.err());
-        assertThat(result.exitCode()).as("%s: %s", command, result).isZero();
-        return result.out() + result.err();
+        return Guide.run(command, nodes.bootstrap());
     }
 }

@@ -3,6 +3,7 @@ package io.kagami.it.support;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -27,6 +28,19 @@ public record Guide(String page) {
                 .as("%s blocks under \"%s\" in %s", language, heading, page)
                 .isNotEmpty();
         return lines;
+    }
+
+    /** Runs a command in a shell whose CLI is connected to that cluster. Returns its output, and fails unless it exits with 0. */
+    public static String run(String command, String bootstrap) {
+        Map<String, String> environment = Map.of(
+                "PATH",
+                Checkout.distribution().resolve("bin") + ":" + System.getenv("PATH"),
+                "KAGAMI_BOOTSTRAP_SERVER",
+                bootstrap);
+        Cli.Result result = Cli.run("sh", List.of("-ec", command), environment, 240);
+        Announce.say(command + "\n" + result.out() + result.err());
+        assertThat(result.exitCode()).as("%s: %s", command, result).isZero();
+        return result.out() + result.err();
     }
 
     private String text() {
