@@ -303,6 +303,24 @@ groups:
           summary: "{{ $labels.instance }} has completed no scrub pass for {{ $value | humanizeDuration }}."
           remedy: "Run kagami storage scrub --status. If the pass is too slow, raise log.scrub.io.max.bytes.per.second."
 
+      - alert: KagamiBackupOld
+        expr: min by (job) (kagami_backup_age_seconds) > max by (job) (2 * kagami_backup_interval_seconds + 60)
+        for: 3m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The cluster has stored no complete point for {{ $value | humanizeDuration }}."
+          remedy: "/health/ready on any broker names the cause. Mirroring and failovers are not affected."
+
+      - alert: KagamiBackupProblem
+        expr: max by (job, code) (kagami_backup_problem) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The backup reports {{ $labels.code }}."
+          remedy: "/health/ready has the details and the remedy."
+
       - alert: KagamiDiskSpaceLow
         expr: kagami_log_directory_free_bytes / kagami_log_directory_capacity_bytes < 0.1
         for: 5m

@@ -222,6 +222,20 @@ tests:
           - {labels: '{alertname="KagamiSourceTopicRecreated"}', value: 1}
       - {expr: ALERTS, eval_time: 4m, exp_samples: []}
 
+  - name: the bucket denies access for a while
+    interval: 1m
+    input_series:
+      - {series: 'kagami_backup_age_seconds{job="kagami", instance="a"}', values: 10+60x8 10}
+      - {series: 'kagami_backup_interval_seconds{job="kagami", instance="a"}', values: 30x9}
+      - {series: 'kagami_backup_problem{job="kagami", instance="a", code="BUCKET_DENIED"}', values: 1x8 stale}
+    promql_expr_test:
+      - expr: count by (alertname, code) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="KagamiBackupOld"}', value: 1}
+          - {labels: '{alertname="KagamiBackupProblem", code="BUCKET_DENIED"}', value: 1}
+      - {expr: ALERTS, eval_time: 9m, exp_samples: []}
+
   - name: damage and an overdue scrub
     interval: 1m
     input_series:

@@ -1,6 +1,7 @@
 package io.kagami.broker.server;
 
 import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.bucket.round.BackupStatus;
 import io.kagami.broker.metadata.QuorumHealth;
 import io.kagami.broker.metadata.RaftCluster;
 import io.kagami.broker.mirror.ledger.KnownDamage;
@@ -86,6 +87,8 @@ public final class NodeHealth implements StatusPage.Source {
         services.scrub().status().describe(config.nodeId()).findings().forEach(found -> troubles.add(found.text()));
         KnownDamage.findings(services.mirrors().damage().ledLosses()).forEach(found -> troubles.add(found.text()));
         services.nodes().ownCertificates().forEach(found -> troubles.add(found.text()));
+        backup().ifPresent(status ->
+                status.findings().forEach(found -> troubles.add(found.notice().text())));
         troubles.addAll(services.coordinators().troubles());
         services.shares()
                 .findings()
@@ -139,6 +142,13 @@ public final class NodeHealth implements StatusPage.Source {
         return notReadyReason == null
                 ? parts.services().nodes().certificates()
                 : CompletableFuture.completedFuture(List.of());
+    }
+
+    @Override
+    public Optional<BackupStatus> backup() {
+        return notReadyReason == null && config.cluster().broker()
+                ? parts.services().backup().status()
+                : Optional.empty();
     }
 
     @Override

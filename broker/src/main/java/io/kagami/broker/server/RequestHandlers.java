@@ -8,6 +8,8 @@ import io.kagami.broker.admin.MetadataOptions;
 import io.kagami.broker.admin.PatternAdmission;
 import io.kagami.broker.admin.QuorumHandler;
 import io.kagami.broker.admin.StreamsTopics;
+import io.kagami.broker.bucket.Backup;
+import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.config.ListenerSecurityConfig;
 import io.kagami.broker.core.group.GroupSettings;
 import io.kagami.broker.group.GroupCoordinator;
@@ -83,6 +85,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.ApiKeys;
 
@@ -119,7 +122,8 @@ public final class RequestHandlers {
             Repairs repairs,
             ScrubLoop scrub,
             ClusterScrub scrubs,
-            NodeCheck nodes) {}
+            NodeCheck nodes,
+            Backup backup) {}
 
     /** The handlers of the client listeners and of the controller listener. */
     public record Wired(Handler clients, Handler controller, Services services) {}
@@ -225,7 +229,8 @@ public final class RequestHandlers {
                         options.heap().inflatedBytesMax(),
                         node.clocks().wall())));
         exposition.addOffsets(config, cluster, partitions, groups.groups(), mirrors.calls());
-        Services services = openScrub(groups, shareLeader, mirrors, nodes);
+        Backup backup = startBackup(calls, credentials);
+        Services services = openScrub(groups, shareLeader, mirrors, nodes, backup);
         watchCertificates(credentials);
         partitions.upkeep().phases(mirrors::phase);
         groups.retainOffsets(mirrors.offsetRetention());
@@ -368,7 +373,26 @@ public final class RequestHandlers {
         }
     }
 
-    private Services openScrub(GroupApis groups, ShareLeader shares, BrokerMirrors mirrors, NodeCheck nodes) {
+    private Backup startBackup(NodeCalls calls, MirrorCredentials credentials) {
+        Optional<BucketConfig> bucket = config.cluster().broker() ? BucketConfig.of(config) : Optional.empty();
+        Backup backup = started.add(
+                "backup",
+                new Backup(
+                        bucket,
+                        cluster,
+                        partitions,
+                        calls,
+                        credentials,
+                        node.clocks().wall()));
+        if (config.cluster().broker()) {
+            findings.add(backup::findings);
+            exposition.addBackup(backup);
+        }
+        return backup;
+    }
+
+    private Services openScrub(
+            GroupApis groups, ShareLeader shares, BrokerMirrors mirrors, NodeCheck nodes, Backup backup) {
         DynamicBrokerConfig live = node.live();
         Repairs repairs = started.add(
                 "repairs",
@@ -403,6 +427,6 @@ public final class RequestHandlers {
                 mirrors.calls(),
                 node.network()::requestController,
                 new LocalScrub(config.nodeId(), scrub, internal));
-        return new Services(groups, shares, mirrors, repairs, scrub, scrubs, nodes);
+        return new Services(groups, shares, mirrors, repairs, scrub, scrubs, nodes, backup);
     }
 }

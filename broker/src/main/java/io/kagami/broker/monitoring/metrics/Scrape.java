@@ -1,11 +1,14 @@
 package io.kagami.broker.monitoring.metrics;
 
 import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.bucket.Backup;
+import io.kagami.broker.bucket.round.BackupStatus;
 import io.kagami.broker.config.MetricsConfig;
 import io.kagami.broker.group.GroupCoordinator;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.UserSource;
 import io.kagami.broker.network.check.NodeCapacity;
+import io.kagami.broker.network.check.NodeFinding;
 import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.partition.api.fetch.HighWatermarks;
@@ -17,6 +20,7 @@ import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.BuildInfo;
 import io.kagami.protocol.security.CertificateExpiry;
+import io.kagami.protocol.status.Notice;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
@@ -84,6 +88,20 @@ public final class Scrape implements AutoCloseable {
             Supplier<Map<String, CertificateExpiry>> listeners, Cluster cluster, MirrorCredentials credentials) {
         collectors.add(
                 new CertificateMeters(listeners, () -> cluster.image().mirrors().values(), credentials)::collect);
+    }
+
+    public void addBackup(Backup backup) {
+        collectors.add(
+                samples -> backup.status().filter(status -> status.ageMs() >= 0).ifPresent(status -> {
+                    samples.add("kagami_backup_age_seconds", status.ageMs() / 1000.0);
+                    samples.add("kagami_backup_interval_seconds", status.intervalMs() / 1000.0);
+                    backup.findings().stream()
+                            .map(NodeFinding::notice)
+                            .filter(notice -> !BackupStatus.isSummary(notice))
+                            .map(Notice::code)
+                            .distinct()
+                            .forEach(code -> samples.add("kagami_backup_problem", 1, "code", code));
+                }));
     }
 
     public void addUserImports(Cluster cluster, InstantSource clock) {

@@ -1,5 +1,6 @@
 package io.kagami.broker.monitoring.status;
 
+import io.kagami.broker.bucket.round.BackupStatus;
 import io.kagami.broker.monitoring.metrics.HttpReply;
 import io.kagami.broker.monitoring.status.MirrorStatus.Failure;
 import io.kagami.broker.monitoring.status.MirrorStatus.Label;
@@ -29,6 +30,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Renders the page as one document. Its Content-Security-Policy admits only its own style sheet and script, by their hashes. */
 final class StatusHtml {
@@ -62,10 +64,11 @@ final class StatusHtml {
             List<Mirror> mirrors,
             List<NodeScrub> scrubs,
             List<MirrorFinding> certificates,
+            Optional<BackupStatus> backup,
             Instant now,
             long elapsedMs) {
         StatusHtml page = new StatusHtml();
-        page.document(cluster, mirrors, scrubs, certificates, now, elapsedMs);
+        page.document(cluster, mirrors, scrubs, certificates, backup, now, elapsedMs);
         return new HttpReply(HttpResponseStatus.OK, HEADERS, page.html.toString());
     }
 
@@ -74,6 +77,7 @@ final class StatusHtml {
             List<Mirror> mirrors,
             List<NodeScrub> scrubs,
             List<MirrorFinding> certificates,
+            Optional<BackupStatus> backup,
             Instant now,
             long elapsedMs) {
         html.add(
@@ -119,6 +123,7 @@ final class StatusHtml {
                         "<section><h2>No mirrors</h2><p>Create one with the <code>mirrors create</code> command.</p></section>\n");
             }
             mirrors.forEach(mirror -> mirror(mirror.status(), LagChart.of(mirror.history(), elapsedMs)));
+            backup.ifPresent(this::backup);
             nodes(cluster);
             scrubs(scrubs);
         }
@@ -369,6 +374,19 @@ final class StatusHtml {
                 .filter(found -> found.is(FindingKind.DAMAGE) == ofDamage)
                 .map(MirrorFinding::text)
                 .toList();
+    }
+
+    /** Its findings are among the node's troubles, at the top of the page. */
+    private void backup(BackupStatus status) {
+        html.add("<section><div class=\"title\"><h2>Backup</h2>");
+        if (status.ageMs() < 0) {
+            badge(new Label("Frozen", Severity.INACTIVE));
+        } else if (status.findings().stream().anyMatch(found -> found.severity() == MirrorMessages.Severity.ERROR)) {
+            badge(new Label("Failing", Severity.ERROR));
+        } else {
+            badge(new Label("Current", status.findings().isEmpty() ? Severity.OK : Severity.WARNING));
+        }
+        html.add("<p>{}</p></div></section>\n", status.summary().cause());
     }
 
     private void scrubs(List<NodeScrub> scrubs) {

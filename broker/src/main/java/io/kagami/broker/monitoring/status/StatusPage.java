@@ -1,5 +1,6 @@
 package io.kagami.broker.monitoring.status;
 
+import io.kagami.broker.bucket.round.BackupStatus;
 import io.kagami.broker.config.StatusPageAccess;
 import io.kagami.broker.monitoring.metrics.HttpReply;
 import io.kagami.broker.monitoring.metrics.ScrapeLoop;
@@ -17,6 +18,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
@@ -53,6 +55,9 @@ public final class StatusPage implements ScrapeServer.Page, AutoCloseable {
 
         /** The findings about the certificates of all nodes; empty while the node is not ready. */
         CompletionStage<List<MirrorFinding>> certificates();
+
+        /** Empty without a bucket, and while the node is not ready. */
+        Optional<BackupStatus> backup();
     }
 
     private final StatusPageAccess access;
@@ -170,8 +175,8 @@ public final class StatusPage implements ScrapeServer.Page, AutoCloseable {
         mirrors.sort(Comparator.comparing(
                         (StatusHtml.Mirror mirror) -> mirror.status().verdict().severity())
                 .thenComparing(mirror -> mirror.status().name()));
-        HttpReply reply =
-                StatusHtml.render(cluster, mirrors, scrubs, certificates, clock.instant(), elapsedMs.getAsLong());
+        HttpReply reply = StatusHtml.render(
+                cluster, mirrors, scrubs, certificates, source.backup(), clock.instant(), elapsedMs.getAsLong());
         renderedAtMs = elapsedMs.getAsLong();
         return reply;
     }

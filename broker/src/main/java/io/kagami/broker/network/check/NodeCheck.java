@@ -23,6 +23,7 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.security.cert.CertificateException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -167,6 +168,8 @@ public final class NodeCheck {
     static List<MirrorFinding> merge(List<Response> responses, Predicate<String> relevantTopic) {
         Map<Category, Integer> counts = new LinkedHashMap<>();
         List<MirrorFinding> merged = new ArrayList<>();
+        // Every broker reports the backup of the whole cluster, with an age by its own clock.
+        Set<Notice> ofBackup = new HashSet<>();
         Map<Integer, CoordinatorLoad> loads = new TreeMap<>();
         responses.stream()
                 .filter(response -> response.report().coordinators() != null)
@@ -179,6 +182,8 @@ public final class NodeCheck {
             }
             for (NodeFinding found : ofNode) {
                 if ((found.topic() == null || relevantTopic.test(found.topic()))
+                        && (!found.isAboutBackup()
+                                || ofBackup.add(found.notice().with("seconds", null)))
                         && counts.merge(new Category(found.severity(), found.kind()), 1, Integer::sum) <= LISTED_MAX) {
                     merged.add(located(response.node(), found));
                 }
@@ -199,7 +204,7 @@ public final class NodeCheck {
     }
 
     public static MirrorFinding located(int node, NodeFinding found) {
-        Notice notice = found.notice().with(Notice.NODE, node);
+        Notice notice = found.isAboutBackup() ? found.notice() : found.notice().with(Notice.NODE, node);
         if (found.partition() >= 0) {
             notice = notice.with(Notice.SUBJECTS, found.topic() + "-" + found.partition());
         }

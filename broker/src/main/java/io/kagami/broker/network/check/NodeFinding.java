@@ -24,6 +24,10 @@ public record NodeFinding(Severity severity, String kind, String topic, int part
         return kind.equals(FindingKind.CERTIFICATE.name());
     }
 
+    boolean isAboutBackup() {
+        return kind.equals(FindingKind.BACKUP.name());
+    }
+
     boolean concerns(String mirror) {
         return !isAboutCertificates()
                 || notice.values().getOrDefault(MIRROR, mirror).equals(mirror);

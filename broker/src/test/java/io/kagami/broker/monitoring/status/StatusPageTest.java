@@ -5,8 +5,10 @@ import static io.kagami.broker.monitoring.status.Described.mirror;
 import static io.kagami.broker.monitoring.status.Described.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.bucket.round.BackupStatus;
 import io.kagami.broker.config.StatusPageAccess;
 import io.kagami.broker.monitoring.metrics.HttpReply;
+import io.kagami.broker.network.check.NodeFinding;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.status.TotalLag;
 import io.kagami.protocol.ForwardedTopic;
@@ -14,6 +16,7 @@ import io.kagami.protocol.MirrorMessages;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Lag;
 import io.kagami.protocol.status.NodeScrub;
 import io.kagami.protocol.status.Notice;
@@ -27,6 +30,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -52,7 +56,13 @@ class StatusPageTest {
 
     private List<MirrorFinding> certificates = List.of();
     private List<NodeScrub> scrubs = List.of();
+    private Optional<BackupStatus> backup = Optional.empty();
     private final StatusPage.Source source = new StatusPage.Source() {
+        @Override
+        public Optional<BackupStatus> backup() {
+            return backup;
+        }
+
         @Override
         public CompletionStage<List<MirrorFinding>> certificates() {
             return CompletableFuture.completedFuture(certificates);
@@ -122,6 +132,20 @@ class StatusPageTest {
         certificates = List.of(new MirrorFinding(MirrorMessages.Severity.ERROR, "CERTIFICATE", null, "CN=<a>", null));
 
         assertThat(fresh()).contains("error\">CN=&lt;a&gt;");
+    }
+
+    @Test
+    void showsTheBackupOfAClusterWithoutMirrors() {
+        mirrors = Map.of();
+        assertThat(fresh()).doesNotContain("Backup");
+        Notice old = StatusCode.BACKUP_OLD.of("file:/<a>", 321);
+        backup = Optional.of(new BackupStatus(
+                321_000,
+                30_000,
+                old,
+                List.of(NodeFinding.ofNode(MirrorMessages.Severity.ERROR, FindingKind.BACKUP, old))));
+
+        assertThat(fresh()).contains("error\">Failing", "file:/&lt;a&gt;", "321");
     }
 
     @Test

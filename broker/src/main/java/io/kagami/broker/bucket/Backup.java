@@ -1,0 +1,58 @@
+package io.kagami.broker.bucket;
+
+import io.kagami.broker.bucket.round.AccessCalls;
+import io.kagami.broker.bucket.round.BackupStatus;
+import io.kagami.broker.bucket.round.BucketAccess;
+import io.kagami.broker.bucket.round.RoundLoop;
+import io.kagami.broker.bucket.store.ObjectStore;
+import io.kagami.broker.bucket.store.ObjectStores;
+import io.kagami.broker.bucket.upload.UploadCalls;
+import io.kagami.broker.bucket.upload.Uploader;
+import io.kagami.broker.config.BucketConfig;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.network.check.NodeFinding;
+import io.kagami.broker.network.rpc.NodeCalls;
+import io.kagami.broker.partition.PartitionTable;
+import io.kagami.mirror.credentials.MirrorCredentials;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+
+/** The backup on one broker. Neither its start nor its shutdown waits for the bucket. Thread-safe. */
+public final class Backup implements AutoCloseable {
+    private final Optional<ObjectStore> store;
+    private final Optional<Uploader> uploader;
+    private final RoundLoop rounds;
+
+    /** @param config empty without {@code bucket.url}; such a broker only reports that, and ends a backup that no broker has any more */
+    public Backup(
+            Optional<BucketConfig> config,
+            Cluster cluster,
+            PartitionTable partitions,
+            NodeCalls calls,
+            MirrorCredentials credentials,
+            InstantSource clock) {
+        store = config.map(ObjectStores::open);
+        uploader = store.map(opened -> Uploader.of(partitions, cluster::image, opened, config.orElseThrow()));
+        uploader.ifPresent(local -> calls.serve(UploadCalls.class, key -> local));
+        BucketAccess access = new BucketAccess(config, store, credentials);
+        calls.serve(AccessCalls.class, key -> access);
+        rounds = new RoundLoop(cluster, calls, access, clock, prefix -> {});
+    }
+
+    /** Empty if neither this broker nor its cluster has a bucket. */
+    public Optional<BackupStatus> status() {
+        return rounds.status();
+    }
+
+    public List<NodeFinding> findings() {
+        return status().map(BackupStatus::findings).orElse(List.of());
+    }
+
+    @Override
+    public void close() {
+        rounds.close();
+        store.ifPresent(ObjectStore::close);
+        uploader.ifPresent(Uploader::close);
+    }
+}

@@ -1,0 +1,88 @@
+package io.kagami.broker.bucket.round;
+
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.Freeze;
+import io.kagami.broker.network.rpc.NodeCalls;
+import io.kagami.protocol.platform.Platform;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs a round whenever it is this broker's turn. It has no thread unless the broker or its cluster has a bucket. Thread-safe. */
+public final class RoundLoop implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RoundLoop.class);
+
+    private static final long TICK_MS_MAX = 250;
+
+    private final Cluster cluster;
+    private final NodeCalls calls;
+    private final BucketAccess access;
+    private final InstantSource clock;
+    private final Turns turns;
+    private final Optional<ScheduledExecutorService> loop;
+    private final Consumer<String> onOwned;
+    /** When this broker learned of the last complete point, so that a wrong wall clock cannot keep that point young. */
+    private volatile long completeSeenMs = nowMs();
+
+    /** @param onOwned gets the prefix in each round of this broker that finds no foreign point under it */
+    public RoundLoop(
+            Cluster cluster, NodeCalls calls, BucketAccess access, InstantSource clock, Consumer<String> onOwned) {
+        this.cluster = cluster;
+        this.calls = calls;
+        this.access = access;
+        this.clock = clock;
+        this.onOwned = onOwned;
+        long intervalMs = BackupStatus.intervalOf(access.config());
+        turns = new Turns(cluster.nodeId(), intervalMs);
+        cluster.listen((before, after) -> {
+            if (before.bucket().progress().completeMs()
+                            != after.bucket().progress().completeMs()
+                    || Freeze.isFrozen(before)) {
+                completeSeenMs = nowMs();
+            }
+        });
+        loop = hasBucket(cluster.image()) ? Optional.of(Platform.current().newLoop("bucket-rounds")) : Optional.empty();
+        long tickMs = Math.min(TICK_MS_MAX, intervalMs / 4);
+        loop.ifPresent(thread -> thread.scheduleWithFixedDelay(this::tick, tickMs, tickMs, TimeUnit.MILLISECONDS));
+    }
+
+    private boolean hasBucket(ClusterImage image) {
+        return access.config().isPresent() || image.bucket().round() > 0;
+    }
+
+    private void tick() {
+        ClusterImage image = cluster.image();
+        try {
+            if (hasBucket(image)
+                    && BackupStatus.suspension(image).isEmpty()
+                    && turns.isDue(image.bucket().progress(), image.brokers(), nowMs(), clock.millis())) {
+                new Round(cluster, calls, access, clock, onOwned)
+                        .runAfter(image.bucket().round());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (RuntimeException e) {
+            LOG.error("A backup round has failed, and is repeated", e);
+        }
+    }
+
+    public Optional<BackupStatus> status() {
+        return Optional.of(cluster.image())
+                .filter(this::hasBucket)
+                .map(image -> BackupStatus.of(image, access.config(), clock.millis(), nowMs() - completeSeenMs));
+    }
+
+    private static long nowMs() {
+        return Platform.nanoTime() / 1_000_000;
+    }
+
+    @Override
+    public void close() {
+        loop.ifPresent(ScheduledExecutorService::shutdownNow);
+    }
+}
