@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 /** Shows one replica to the backup, and keeps the backup's holds on it. They all expire, and yield to a full disk. Thread-safe. */
 final class ReplicaBackup implements BackupSource {
     /** After this long without a complete point, tombstones no longer wait for the bucket. */
-    static final long OUTAGE_MS = TimeUnit.DAYS.toMillis(1);
+    private static final long OUTAGE_MS = TimeUnit.DAYS.toMillis(1);
 
     private record Lease(long offset, long untilNanos) {
         static final Lease NONE = new Lease(RemovalHolds.NONE, 0);

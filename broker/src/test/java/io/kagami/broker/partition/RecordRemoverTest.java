@@ -7,9 +7,17 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.kagami.broker.metadata.core.BucketHead;
+import io.kagami.broker.metadata.core.BucketRecord;
+import io.kagami.broker.metadata.core.BucketState;
+import io.kagami.broker.metadata.core.ChunkList;
+import io.kagami.broker.metadata.core.ChunkRef;
 import io.kagami.broker.metadata.core.ClusterRecord;
 import io.kagami.broker.metadata.core.ConfigRecord.TopicConfigChanged;
+import io.kagami.broker.metadata.core.HeadUpdate;
 import io.kagami.broker.metadata.core.MirrorRecord;
+import io.kagami.broker.metadata.core.ObjectKey;
+import io.kagami.broker.metadata.core.ObjectRef;
 import io.kagami.broker.metadata.core.PushRecord;
 import io.kagami.broker.metadata.core.ReplicationChange;
 import io.kagami.broker.metadata.core.TestCluster;
@@ -175,6 +183,81 @@ class RecordRemoverTest {
         remove(Removal.restartAt(9, Reason.SOURCE_START));
         assertLog(9, 9);
         assertThat(loggedReasons()).containsExactly(Reason.SOURCE_TRUNCATION, Reason.SOURCE_START);
+    }
+
+    private void beginBackup(long sinceMs) {
+        apply(new BucketRecord.RoundBegun(0, 1));
+        apply(new BucketRecord.TargetSet(
+                cluster.state().bucket().round(), new BucketState.Target("file:/b", "c", sinceMs, List.of())));
+    }
+
+    private void commitHead(long chunkedEnd) {
+        long round = cluster.state().bucket().floor();
+        ObjectRef object = new ObjectRef(new ObjectKey("c", round, 0), 1, 1);
+        ChunkList chunks = new ChunkList(List.of(), List.of(new ChunkRef(object, 0, chunkedEnd, 0)));
+        BucketHead head = new BucketHead(0, 1, 0, 6, chunks, Optional.of(object), 0, BucketHead.Facts.NONE);
+        apply(new BucketRecord.HeadsCommitted(
+                cluster.state().bucket().round(),
+                List.of(new HeadUpdate(partition.id(), partition.leaderEpoch(), head, round))));
+    }
+
+    @Test
+    void withABackupASingleReplicaTruncatesOnlyWhatTheMetadataHas() {
+        start("m", 1);
+        beginBackup(0);
+
+        Truncation proposed = remove(Removal.from(4, Reason.SOURCE_TRUNCATION)).orElseThrow();
+        assertLog(0, 6);
+        applyStored(proposed);
+        assertThat(partition.backup().term().firstEndOffset()).isEqualTo(4);
+    }
+
+    @Test
+    void aMirrorThatContinuesWithoutItsOnlyLogLosesItsHead() {
+        start("m", 1);
+        beginBackup(0);
+        commitHead(2);
+        assertThat(cluster.state().bucket().head(partition.id()).hasOffsets()).isTrue();
+
+        apply(new ReplicationChange.ReplicasFailed(
+                1, cluster.epoch(1), ReplicationChange.Failure.LOST, List.of(partition.id())));
+        assertThat(cluster.state().bucket().head(partition.id()).hasOffsets()).isFalse();
+    }
+
+    @Test
+    void aBackupRoundHoldsDeletionsAndFurtherCompactionUntilItsLeaseEnds() {
+        start(null, 1);
+        assertThat(partition.backup().hold(2, LATER_MS)).isEqualTo(6);
+        partition
+                .append(MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(1, new byte[1], null))
+                        .buffer())
+                .toCompletableFuture()
+                .join();
+
+        assertThat(List.of(Reason.RETENTION, Reason.SOURCE_DELETION, Reason.COMPACTION, Reason.DELETE_RECORDS))
+                .map(this::bound)
+                .containsExactly(2L, 2L, 6L, 7L);
+        assertThat(partition.backup().hold(2, 0)).isEqualTo(7);
+        assertThat(bound(Reason.RETENTION)).isEqualTo(7);
+    }
+
+    @Test
+    void aFollowerKeepsTombstonesAboveTheChunks() {
+        start(null, 2, 1);
+        beginBackup(Long.MAX_VALUE);
+        commitHead(2);
+
+        assertThat(bound(Reason.TOMBSTONE_EXPIRY)).isEqualTo(2);
+    }
+
+    @Test
+    void afterALongOutageOnlyAReplacementOfTheCopyKeepsTombstones() {
+        start(null, 1);
+        beginBackup(0);
+
+        assertThat(bound(Reason.TOMBSTONE_EXPIRY)).isEqualTo(RemovalHolds.NONE);
+        partition.backup().holdTombstones(LATER_MS);
+        assertThat(bound(Reason.TOMBSTONE_EXPIRY)).isZero();
     }
 
     @Test

@@ -117,6 +117,10 @@ final class Assignments {
             (change.lostOnlyLog() ? lostLogs : uncleanlyElected)
                     .add(Affected.of(topic, number, after, end == null ? -1 : end.offset()));
         }
+        if (change.lostOnlyLog() && after.mirroring().readOnly()) {
+            // The mirror copies its source again, which may differ from the bucket's copy below an equal last batch.
+            bucket = bucket.truncated(new PartitionId(topic.id(), number), Truncation.restartAt(0), state.index() + 1);
+        }
     }
 
     /** For a change that cannot lead to an election. */
