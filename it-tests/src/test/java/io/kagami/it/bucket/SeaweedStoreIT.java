@@ -87,6 +87,10 @@ class SeaweedStoreIT extends S3Contract {
             assertThat(keys(store, "c/", "")).hasSize(all.size() + 1).isEqualTo(keys(current, "c/", ""));
             assertThat(keys(current, "c/data/", "")).isEqualTo(all);
 
+            for (ObjectStore each : List.of(store, current)) {
+                assertThat(keys(each, "c/data/", "c/data/101")).isEqualTo(all.subList(10, all.size()));
+            }
+
             // The first key has no delete marker, so each page of versions ends within a key.
             current.delete(all.subList(1, all.size() - 1));
             assertThat(keys(current, "c/data/", "")).containsExactly("c/data/1000", "c/data/2049");
