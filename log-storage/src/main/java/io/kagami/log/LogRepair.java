@@ -151,6 +151,8 @@ final class LogRepair {
         }
         boolean hasHoles = exam.survey().has(Kind.DAMAGED) || exam.survey().has(Kind.PLACEHOLDER);
         if (hasHoles || !exam.digestDiffers() || !copyMayFollow) {
+            reliable.removeIf(
+                    donor -> donor.keepsDeletedKeys() && exam.view().removals().endOffset() > exam.baseOffset());
             Refill.Gaps gaps = (donor, chunk) -> isConsistent(exam, chunk.removals()) && acceptsGaps(donor, chunk);
             if (!patch(exam, refill(reliable).with(gaps), copyMayFollow)
                     && exam.survey().has(Kind.DAMAGED)) {
@@ -258,7 +260,7 @@ final class LogRepair {
                                 hole.startOffset() < exam.view().removals().endOffset())
                         .forEach(hole -> lost.add(hole.in(State.LOST)));
             }
-            boolean wait = mustWait(refill) || (copyMayFollow && !lost.isEmpty());
+            boolean wait = mustWait(refill) || (copyMayFollow && (!lost.isEmpty() || refill.missedAny()));
             if (wait && !lost.isEmpty() && !refill.removals().isEmpty()) {
                 return false;
             }

@@ -503,6 +503,47 @@ class LogRepairTest {
                         (damagedIsCompacted ? DamagedRange.pending(0, 4) : DamagedRange.pending(9, 10)).in(State.LOST));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aBackupSuppliesADeletedKeyOnlyWithItsTombstone(boolean hasTombstone) throws Exception {
+        RepairedLog damaged = replica(COMPACTED, 0);
+        RepairedLog backup = replica(COMPACTED, 0);
+        compact(damaged, 2_000);
+        replicas.forEach(replica -> append(replica, 8, 0));
+        compact(damaged, 9_000);
+        if (!hasTombstone) {
+            backup.log().truncateTo(8);
+        }
+        Files.delete(damaged.files(".*[.]log").get(0));
+        damaged.scrub();
+
+        damaged.repair(asBackup(RepairedLog.DOWN));
+        assertThat(damaged.view().damage()).containsExactly(DamagedRange.pending(0, 4));
+        damaged.repair(asBackup(backup));
+
+        assertThat(offsets(damaged).contains(0L)).isEqualTo(hasTombstone);
+        assertThat(offsets(damaged).contains(9L)).isEqualTo(hasTombstone);
+        assertThat(damaged.view().damage())
+                .isEqualTo(
+                        hasTombstone
+                                ? List.of()
+                                : List.of(DamagedRange.pending(0, 4).in(State.LOST)));
+    }
+
+    private static Donor asBackup(Donor copy) {
+        return new Donor() {
+            @Override
+            public Chunk read(long from, long to) throws Unavailable {
+                return copy.read(from, to);
+            }
+
+            @Override
+            public boolean keepsDeletedKeys() {
+                return true;
+            }
+        };
+    }
+
     @Test
     void aPowerFailureAtAnyPointOfARepairLosesNothing() throws Exception {
         RepairedLog intact = replica(PLAIN, 0);

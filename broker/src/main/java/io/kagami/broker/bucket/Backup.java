@@ -1,5 +1,6 @@
 package io.kagami.broker.bucket;
 
+import io.kagami.broker.bucket.collect.Upkeep;
 import io.kagami.broker.bucket.round.AccessCalls;
 import io.kagami.broker.bucket.round.BackupStatus;
 import io.kagami.broker.bucket.round.BucketAccess;
@@ -22,6 +23,7 @@ import java.util.Optional;
 public final class Backup implements AutoCloseable {
     private final Optional<ObjectStore> store;
     private final Optional<Uploader> uploader;
+    private final Optional<Upkeep> upkeep;
     private final RoundLoop rounds;
 
     /** @param config empty without {@code bucket.url}; such a broker only reports that, and ends a backup that no broker has any more */
@@ -37,12 +39,19 @@ public final class Backup implements AutoCloseable {
         uploader.ifPresent(local -> calls.serve(UploadCalls.class, key -> local));
         BucketAccess access = new BucketAccess(config, store, credentials);
         calls.serve(AccessCalls.class, key -> access);
-        rounds = new RoundLoop(cluster, calls, access, clock, prefix -> {});
+        upkeep = store.map(opened -> new Upkeep(opened, config.orElseThrow(), cluster, calls));
+        rounds = new RoundLoop(
+                cluster, calls, access, clock, prefix -> upkeep.ifPresent(local -> local.onRound(prefix)));
     }
 
     /** Empty if neither this broker nor its cluster has a bucket. */
     public Optional<BackupStatus> status() {
-        return rounds.status();
+        return rounds.status()
+                .map(status -> status.with(upkeep.map(Upkeep::findings).orElse(List.of())));
+    }
+
+    public Optional<Upkeep> upkeep() {
+        return upkeep;
     }
 
     public List<NodeFinding> findings() {
@@ -52,6 +61,7 @@ public final class Backup implements AutoCloseable {
     @Override
     public void close() {
         rounds.close();
+        upkeep.ifPresent(Upkeep::close);
         store.ifPresent(ObjectStore::close);
         uploader.ifPresent(Uploader::close);
     }

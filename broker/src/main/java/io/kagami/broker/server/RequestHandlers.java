@@ -9,6 +9,7 @@ import io.kagami.broker.admin.PatternAdmission;
 import io.kagami.broker.admin.QuorumHandler;
 import io.kagami.broker.admin.StreamsTopics;
 import io.kagami.broker.bucket.Backup;
+import io.kagami.broker.bucket.collect.Upkeep;
 import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.config.ListenerSecurityConfig;
 import io.kagami.broker.core.group.GroupSettings;
@@ -402,7 +403,8 @@ public final class RequestHandlers {
                         partitions,
                         mirrors.calls(),
                         mirrors.inspections(),
-                        mirrors.states()::readState));
+                        mirrors.states()::readState,
+                        backup.upkeep().map(Upkeep::copy)));
         repairs.recordLossesIn(mirrors::onLoss);
         ScrubCheckpoint checkpoint = new ScrubCheckpoint(
                 new WatchedDisk(new FileDisk(), storage.watch()),
@@ -417,6 +419,7 @@ public final class RequestHandlers {
                         storage.files(),
                         checkpoint,
                         live.scrubSettings()));
+        backup.upkeep().map(Upkeep::scrub).ifPresent(scrub::include);
         live.follow(now -> scrub.configure(live.scrubSettings()));
         findings.add(() -> scrub.status().findings());
         findings.add(() -> RecoveryFindings.of(storage.logs()));

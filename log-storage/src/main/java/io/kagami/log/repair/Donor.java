@@ -55,6 +55,11 @@ public interface Donor {
         return Optional.empty();
     }
 
+    /** Whether the copy keeps values long after their keys were deleted. Where the log has removed tombstones, it supplies them too, or nothing. */
+    default boolean keepsDeletedKeys() {
+        return false;
+    }
+
     /** Such a copy is used only if it reproduces the segment's checksum, and no repair waits for it. */
     default boolean mayHaveDiverged() {
         return false;

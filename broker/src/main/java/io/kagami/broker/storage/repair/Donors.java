@@ -50,6 +50,8 @@ final class Donors {
     private final NodeCalls calls;
     private final Inspections sources;
     private final MirrorStates states;
+    private final Optional<BackupCopy> backup;
+    private final Map<Replica, Donor> askedBackups = new HashMap<>();
     private final Map<String, Unavailable> silent = new HashMap<>();
 
     private final Map<Replica, Source> askedSources = new HashMap<>();
@@ -57,14 +59,15 @@ final class Donors {
 
     private record Fetched(Chunk chunk, int throttleMs) {}
 
-    Donors(Cluster cluster, NodeCalls calls, Inspections sources, MirrorStates states) {
+    Donors(Cluster cluster, NodeCalls calls, Inspections sources, MirrorStates states, Optional<BackupCopy> backup) {
         this.cluster = cluster;
         this.calls = calls;
         this.sources = sources;
         this.states = states;
+        this.backup = backup;
     }
 
-    /** The in-sync replicas, the other replicas, and the source. */
+    /** The in-sync replicas, the other replicas, the bucket, and the source. */
     List<Donor> of(Replica replica) {
         PartitionImage partition = replica.role().image();
         List<Donor> donors = new ArrayList<>();
@@ -72,6 +75,10 @@ final class Donors {
                 .filter(node -> node != cluster.nodeId() && !abandons(replica, node))
                 .sorted(Comparator.comparing(node -> !partition.isr().contains(node)))
                 .forEach(node -> donors.add(new Peer(replica, node)));
+        // A replica that may have diverged takes its leader's records instead.
+        backup.filter(any -> isInSync(replica))
+                .ifPresent(copy -> donors.add(askedBackups.computeIfAbsent(
+                        replica, any -> new BackupDonor(cluster, copy, replica, () -> incomplete.add(replica)))));
         cluster.image()
                 .topic(replica.topicId())
                 .filter(topic -> topic.mirror() != null)

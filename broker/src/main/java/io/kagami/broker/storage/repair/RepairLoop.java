@@ -61,6 +61,7 @@ public final class RepairLoop implements Repairs, AutoCloseable {
     private final NodeCalls calls;
     private final Inspections sources;
     private final MirrorStates states;
+    private final Optional<BackupCopy> backup;
     private final ScheduledExecutorService thread = Platform.current().newLoop("repair");
     private final ExecutorService reader = Platform.current().newPool("repair-donor", 1);
     private final Map<LogIntegrity, Episode> episodes = new ConcurrentHashMap<>();
@@ -89,13 +90,15 @@ public final class RepairLoop implements Repairs, AutoCloseable {
             Partitions partitions,
             NodeCalls calls,
             Inspections sources,
-            MirrorStates states) {
+            MirrorStates states,
+            Optional<BackupCopy> backup) {
         this.cluster = cluster;
         this.logs = logs;
         this.partitions = partitions;
         this.calls = calls;
         this.sources = sources;
         this.states = states;
+        this.backup = backup;
         LocalDonor donor = new LocalDonor(partitions, reader);
         calls.serve(RepairCalls.class, key -> donor);
         thread.scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
@@ -163,7 +166,7 @@ public final class RepairLoop implements Repairs, AutoCloseable {
         List<Damaged> damaged = damaged();
         Set<LogIntegrity> current = damaged.stream().map(Damaged::log).collect(Collectors.toSet());
         episodes.keySet().retainAll(current);
-        Donors donors = new Donors(cluster, calls, sources, states);
+        Donors donors = new Donors(cluster, calls, sources, states, backup);
         for (Damaged each : damaged) {
             Episode episode = episodes.computeIfAbsent(each.log(), log -> new Episode());
             boolean news = hasNews(each.log());

@@ -16,7 +16,7 @@ public record LocalScrub(int nodeId, ScrubLoop passes, InternalScrub internal) i
 
     @Override
     public CompletionStage<NodeScrub> describe() {
-        return CompletableFuture.completedFuture(passes.status().describe(nodeId));
+        return CompletableFuture.completedFuture(passes.status().describe(nodeId, passes.backupFindings()));
     }
 
     @Override

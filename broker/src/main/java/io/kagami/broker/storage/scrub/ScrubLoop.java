@@ -1,5 +1,6 @@
 package io.kagami.broker.storage.scrub;
 
+import io.kagami.broker.network.check.NodeFinding;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.storage.repair.FileScrub;
 import io.kagami.broker.storage.repair.Repairs;
@@ -16,6 +17,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -42,6 +44,9 @@ public final class ScrubLoop implements AutoCloseable {
     /** Further faults are not retried or logged, so that a failed disk with many logs does not hold up the pass. */
     private static final int PATIENT_SKIPS = 10;
 
+    /** Begins the cursor of the last step, and sorts after the keys of all logs. */
+    private static final String BACKUP = "2/";
+
     public record Settings(long intervalMs, long bytesPerSecond) {}
 
     private final ScrubLogs logs;
@@ -52,6 +57,7 @@ public final class ScrubLoop implements AutoCloseable {
     private final ScrubState state;
     private final long loadedAtMs;
     private final long loadedAtNanos = Platform.nanoTime();
+    private volatile Optional<BackupScrub> backup = Optional.empty();
     private Settings settings;
     /** Each pass has its own. The thread changes the state only while the pace that it works with has not been stopped. */
     private ScrubPace pace;
@@ -83,6 +89,15 @@ public final class ScrubLoop implements AutoCloseable {
         this.state = loaded.state();
         this.loadedAtMs = loaded.nowMs();
         this.pace = new ScrubPace(rate());
+    }
+
+    /** Must precede {@link #start}. */
+    public void include(BackupScrub step) {
+        backup = Optional.of(step);
+    }
+
+    List<NodeFinding> backupFindings() {
+        return backup.map(BackupScrub::findings).orElse(List.of());
     }
 
     public void start() {
@@ -211,6 +226,9 @@ public final class ScrubLoop implements AutoCloseable {
                 logBytes = 0;
             });
         }
+        if (backup.isPresent()) {
+            scrubBackup(backup.get(), own, resumed);
+        }
         update(own, () -> repairing = true);
         for (long waitedMs = 0; repairs.isBusy() && waitedMs < REPAIR_WAIT_MS; waitedMs += REPAIR_POLL_MS) {
             own.rest(REPAIR_POLL_MS);
@@ -224,6 +242,28 @@ public final class ScrubLoop implements AutoCloseable {
             state.end(nowMs());
             own.bytesPerSecond(rate());
             LOG.atInfo().addKeyValue("results", state.last.results()).log("The scrub pass has ended");
+        });
+    }
+
+    private void scrubBackup(BackupScrub step, ScrubPace own, Cursor resumed) throws Pace.Stopped {
+        BackupScrub.Position from = resumed.log().startsWith(BACKUP)
+                ? new BackupScrub.Position(resumed.log().substring(BACKUP.length()), resumed.offset())
+                : BackupScrub.Position.START;
+        step.run(from, new BackupScrub.Pass() {
+            @Override
+            public void spent(long bytes) throws Pace.Stopped {
+                own.spent(bytes);
+            }
+
+            @Override
+            public void rest(long ms) throws Pace.Stopped {
+                own.rest(ms);
+            }
+
+            @Override
+            public void reached(BackupScrub.Position position) throws Pace.Stopped {
+                advance(own, 0, new Cursor(BACKUP + position.log(), position.offset(), 0, 0));
+            }
         });
     }
 
@@ -259,23 +299,23 @@ public final class ScrubLoop implements AutoCloseable {
         own.takeBytes();
         try {
             Cursor at = log.key().equals(resumed.log()) ? resumed : new Cursor(log.key(), 0, logs.endOffset(log), 0);
-            advance(own, log, at);
+            advance(own, log.bytes(), at);
             while (at.offset() != Repairs.DONE) {
                 long next = logs.scrub(log, at.offset(), at.endOffset(), own, isPatient());
                 at = new Cursor(log.key(), next, at.endOffset(), at.bytes() + own.takeBytes());
-                advance(own, log, at);
+                advance(own, log.bytes(), at);
             }
         } catch (RuntimeException | InternalError e) {
             // A mapped index that was shortened raises InternalError.
             skip(own, log.name(), e);
-            advance(own, log, new Cursor(log.key(), Repairs.DONE, 0, 0));
+            advance(own, log.bytes(), new Cursor(log.key(), Repairs.DONE, 0, 0));
         }
     }
 
-    private void advance(ScrubPace own, Log log, Cursor to) throws Pace.Stopped {
+    private void advance(ScrubPace own, long sizeInBytes, Cursor to) throws Pace.Stopped {
         update(own, () -> {
             state.cursor = to;
-            logBytes = log.bytes();
+            logBytes = sizeInBytes;
         });
         if (nowMs() - savedAtMs >= SAVE_MS) {
             save();

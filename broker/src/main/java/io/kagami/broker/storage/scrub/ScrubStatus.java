@@ -12,6 +12,7 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * This node's scrub and its known damage at one moment. Every report derives from it.
@@ -81,6 +82,10 @@ public record ScrubStatus(
     }
 
     public NodeScrub describe(int node) {
+        return describe(node, List.of());
+    }
+
+    NodeScrub describe(int node, List<NodeFinding> further) {
         return new NodeScrub(
                 node,
                 state,
@@ -89,6 +94,8 @@ public record ScrubStatus(
                 completed ? ageMs : -1,
                 progress,
                 lastPass,
-                NodeCheck.listed(node, findings()));
+                NodeCheck.listed(
+                        node,
+                        Stream.concat(findings().stream(), further.stream()).toList()));
     }
 }

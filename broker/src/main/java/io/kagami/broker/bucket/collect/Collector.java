@@ -1,0 +1,150 @@
+package io.kagami.broker.bucket.collect;
+
+import io.kagami.broker.bucket.format.Point;
+import io.kagami.broker.bucket.format.PointKey;
+import io.kagami.broker.bucket.format.Points;
+import io.kagami.broker.bucket.store.BucketException;
+import io.kagami.broker.bucket.store.ObjectStore;
+import io.kagami.broker.metadata.core.ChunkList;
+import io.kagami.broker.metadata.core.ObjectRef;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Deletes a cluster's expired points, and then the objects that nothing needs any more.
+ *
+ * <p>An object below a point's floor that the point does not reference is never referenced by a later one. That stays true, so a collector
+ * needs no fence: it may be deposed, run beside another, or have its requests delayed.
+ *
+ * <p>A point, pin, page or directory that cannot be read protects all objects up to its round, which include all that it may reference.
+ */
+record Collector(ObjectStore store, String prefix, long intervalMs, long historyMs, int windowKeys) {
+    private static final int PIN_LISTINGS_MAX = 10;
+    private static final int COMPLETE_POINTS_MAX = 3;
+
+    /** Returns the number of deleted objects. */
+    long run() throws BucketException {
+        Points points = new Points(store);
+        List<PointKey> all = points.list(prefix);
+        if (all.isEmpty()) {
+            return 0;
+        }
+        int expired = countExpired(all);
+        PointKey oldest = all.get(expired);
+        List<PointKey> kept = expiredCompletePoints(all, expired);
+        Deletions deletions = new Deletions(store);
+        deletions.delete(all.subList(0, expired).stream()
+                .filter(key -> !kept.contains(key))
+                .map(PointKey::path)
+                .toList());
+        KeyWindow needed = new KeyWindow(windowKeys);
+        do {
+            Marks marks = new Marks(store, needed);
+            long floor = marks.add(oldest, oldest.path());
+            for (PointKey key : points.list(prefix)) {
+                if (kept.contains(key)) {
+                    marks.add(key, key.path());
+                } else if (key.round() <= oldest.round() && !key.equals(oldest)) {
+                    // Its deletion has failed, or its upload has arrived late.
+                    marks.protectUpTo(key.round());
+                }
+            }
+            for (Points.Pin pin : settledPins(points)) {
+                marks.add(pin.point(), pin.path());
+            }
+            deletions.deleteData(prefix, floor, key -> key.round() > marks.protectedRound && needed.lacks(key));
+        } while (needed.advance());
+        return deletions.requireAll();
+    }
+
+    /**
+     * A point's age is the sum of the gaps between the later points, each of which counts as at most one interval. Neither a wrong clock nor
+     * an outage can thus shorten the history, and a point from the future expires like any other.
+     */
+    private int countExpired(List<PointKey> all) {
+        int oldest = all.size() - 1;
+        for (long ageMs = 0; oldest > 0 && ageMs < historyMs; oldest--) {
+            ageMs += Math.max(
+                    0,
+                    Math.min(
+                            intervalMs,
+                            all.get(oldest).timeMs() - all.get(oldest - 1).timeMs()));
+        }
+        return oldest;
+    }
+
+    /** If the history has no complete point, the newest one stays. So does the one before it, if it is damaged or has arrived too late for its objects. */
+    private List<PointKey> expiredCompletePoints(List<PointKey> all, int expired) throws BucketException {
+        List<PointKey> kept = new ArrayList<>();
+        if (all.stream().skip(expired).anyMatch(PointKey::complete)) {
+            return kept;
+        }
+        for (int i = expired - 1; i >= 0 && kept.size() < COMPLETE_POINTS_MAX; i--) {
+            if (all.get(i).complete()) {
+                kept.add(all.get(i));
+                if (ObjectCheck.firstMissing(store, all.get(i).path()).isEmpty()) {
+                    break;
+                }
+            }
+        }
+        return kept;
+    }
+
+    /** A listing is not atomic, so a single one can miss both a pin and the one that replaces it. */
+    private List<Points.Pin> settledPins(Points points) throws BucketException {
+        List<Points.Pin> pins = points.pins(prefix);
+        for (int listings = 1; listings < PIN_LISTINGS_MAX; listings++) {
+            List<Points.Pin> previous = pins;
+            pins = points.pins(prefix);
+            if (pins.equals(previous)) {
+                return pins;
+            }
+        }
+        throw new BucketException(BucketException.Kind.UNAVAILABLE, "", "the pins change with every listing");
+    }
+
+    private static final class Marks implements References.Visitor {
+        private final ObjectStore store;
+        private final KeyWindow needed;
+        private long protectedRound = -1;
+
+        Marks(ObjectStore store, KeyWindow needed) {
+            this.store = store;
+            this.needed = needed;
+        }
+
+        /** Returns the point's floor, or 0 if it is unreadable. */
+        long add(PointKey key, String path) throws BucketException {
+            try {
+                Point point = Point.load(store, path);
+                References.walk(store, point.heads(), this);
+                return point.floor();
+            } catch (BucketException e) {
+                if (!e.isLoss() && e.kind() != BucketException.Kind.UNSUPPORTED) {
+                    throw e;
+                }
+                protectUpTo(key.round());
+                return 0;
+            }
+        }
+
+        void protectUpTo(long round) {
+            protectedRound = Math.max(protectedRound, round);
+        }
+
+        @Override
+        public void onPage(References.Use use, ChunkList.Page page) {
+            page.copies().forEach(needed::add);
+        }
+
+        @Override
+        public void onBatches(ObjectRef object, List<References.Use> uses) {
+            needed.add(object.key());
+        }
+
+        @Override
+        public void onUnreadable(References.Fault fault) {
+            protectUpTo(fault.key().round());
+        }
+    }
+}

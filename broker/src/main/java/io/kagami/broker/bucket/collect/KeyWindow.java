@@ -1,0 +1,86 @@
+package io.kagami.broker.bucket.collect;
+
+import io.kagami.broker.metadata.core.ObjectKey;
+import java.util.Arrays;
+
+/**
+ * A set of keys in bounded memory. It covers a range of their hashes, which narrows when the set overflows. The work must then be repeated for
+ * the {@linkplain #advance next range}. A collision only makes a key seem present.
+ */
+final class KeyWindow {
+    /** 8 MiB. */
+    static final int CAPACITY = 1 << 20;
+
+    private static final long GOLDEN_RATIO = 0x9E3779B97F4A7C15L;
+
+    private final int capacity;
+    private long[] hashes = new long[4];
+    private int count;
+    private boolean sorted;
+    private long first = Long.MIN_VALUE;
+    private long last = Long.MAX_VALUE;
+
+    KeyWindow(int capacity) {
+        this.capacity = capacity;
+    }
+
+    void add(ObjectKey key) {
+        if (count == hashes.length) {
+            makeRoom();
+        }
+        if (covers(key)) {
+            hashes[count++] = hash(key);
+            sorted = false;
+        }
+    }
+
+    private void makeRoom() {
+        sort();
+        int keptMax = hashes.length / 4 * 3;
+        if (count > keptMax && hashes.length < capacity) {
+            hashes = Arrays.copyOf(hashes, 2 * hashes.length);
+        } else if (count > keptMax) {
+            count = keptMax;
+            last = hashes[count - 1];
+        }
+    }
+
+    private void sort() {
+        if (!sorted) {
+            Arrays.sort(hashes, 0, count);
+            int distinct = 0;
+            for (int i = 0; i < count; i++) {
+                if (distinct == 0 || hashes[i] != hashes[distinct - 1]) {
+                    hashes[distinct++] = hashes[i];
+                }
+            }
+            count = distinct;
+            sorted = true;
+        }
+    }
+
+    boolean covers(ObjectKey key) {
+        return first <= hash(key) && hash(key) <= last;
+    }
+
+    /** Whether the key lies in the range, and was not added. */
+    boolean lacks(ObjectKey key) {
+        sort();
+        return covers(key) && Arrays.binarySearch(hashes, 0, count, hash(key)) < 0;
+    }
+
+    /** Empties the set for the next range, or returns false after the last one. */
+    boolean advance() {
+        if (last == Long.MAX_VALUE) {
+            return false;
+        }
+        first = last + 1;
+        last = Long.MAX_VALUE;
+        count = 0;
+        return true;
+    }
+
+    private static long hash(ObjectKey key) {
+        return key.nonce() + key.round() * GOLDEN_RATIO;
+    }
+}

@@ -1,0 +1,178 @@
+package io.kagami.broker.bucket.collect;
+
+import io.kagami.broker.bucket.collect.References.Fault;
+import io.kagami.broker.bucket.collect.References.Use;
+import io.kagami.broker.bucket.format.BucketReader;
+import io.kagami.broker.bucket.format.ChunkPages;
+import io.kagami.broker.bucket.format.ObjectBuilder;
+import io.kagami.broker.bucket.format.Point;
+import io.kagami.broker.bucket.format.PointKey;
+import io.kagami.broker.bucket.store.BucketException;
+import io.kagami.broker.bucket.store.ObjectStore;
+import io.kagami.broker.metadata.core.BucketHead;
+import io.kagami.broker.metadata.core.ChunkList;
+import io.kagami.broker.metadata.core.ChunkRef;
+import io.kagami.broker.metadata.core.ObjectKey;
+import io.kagami.broker.metadata.core.ObjectRef;
+import io.kagami.broker.metadata.core.PartitionId;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+
+/** Finds the lost objects of heads: the missing ones by a listing, or also the damaged ones by reading them. */
+public final class ObjectCheck {
+    interface Listener {
+        void onFault(Fault fault) throws BucketException;
+
+        /** The page's other copy is intact, so nothing is lost yet. */
+        default void onLostCopy(ChunkList.Page page, Fault fault) throws BucketException {}
+
+        default void onRead(long endOffset, long bytes) throws BucketException {}
+    }
+
+    private ObjectCheck() {}
+
+    /** Loads a point or a pin, and looks for its objects in a listing. */
+    public static Optional<BucketException> firstMissing(ObjectStore store, String path) throws BucketException {
+        AtomicReference<BucketException> first = new AtomicReference<>();
+        try {
+            Point point = Point.load(store, path);
+            findMissing(store, point.key().prefix(), point.heads(), fault -> first.compareAndSet(null, fault.cause()));
+        } catch (BucketException e) {
+            first.set(References.requireLoss(e));
+        }
+        return Optional.ofNullable(first.get());
+    }
+
+    /** Throws unless one object is at fault. In a directory that is not mounted, all objects seem missing, and so do the points. */
+    static void confirmLoss(ObjectStore store, BucketException failure) throws BucketException {
+        Optional<ObjectKey> key =
+                ObjectKey.parse(References.requireLoss(failure).key());
+        if (key.isEmpty() || failure.kind() != BucketException.Kind.MISSING) {
+            return;
+        }
+        AtomicBoolean hasPoints = new AtomicBoolean();
+        store.list(PointKey.directory(key.get().prefix()), "", entry -> {
+            hasPoints.set(true);
+            return false;
+        });
+        if (!hasPoints.get()) {
+            throw new BucketException(
+                    BucketException.Kind.UNAVAILABLE, "", "this node sees none of the cluster's points");
+        }
+    }
+
+    /** Returns the number of objects that it has listed. */
+    static long findMissing(ObjectStore store, String prefix, Map<PartitionId, BucketHead> heads, Listener listener)
+            throws BucketException {
+        KeyWindow listed = new KeyWindow(KeyWindow.CAPACITY);
+        AtomicLong count = new AtomicLong();
+        do {
+            store.list(ObjectKey.directory(prefix), "", entry -> {
+                ObjectKey.parse(entry.key()).ifPresent(listed::add);
+                count.incrementAndGet();
+                return true;
+            });
+            References.walk(store, heads, new Reading(store, listed::lacks, listener));
+        } while (listed.advance());
+        return count.get();
+    }
+
+    /** Reads and verifies what the heads use of the selected objects. */
+    static final class Reading implements References.Visitor {
+        private final ObjectStore store;
+        private final Predicate<ObjectKey> selected;
+        private final Listener listener;
+
+        Reading(ObjectStore store, Predicate<ObjectKey> selected, Listener listener) {
+            this.store = store;
+            this.selected = selected;
+            this.listener = listener;
+        }
+
+        @Override
+        public void onPage(Use use, ChunkList.Page page) throws BucketException {
+            for (ObjectKey copy : page.copies().stream().filter(selected).toList()) {
+                try {
+                    ChunkPages.readCopy(store, copy);
+                } catch (BucketException e) {
+                    listener.onLostCopy(page, new Fault(use, copy, References.requireLoss(e)));
+                }
+            }
+        }
+
+        @Override
+        public void onBatches(ObjectRef object, List<Use> uses) throws BucketException {
+            if (!selected.test(object.key())) {
+                return;
+            }
+            BucketReader reader = new BucketReader(store);
+            Map<BucketReader.Piece, Use> pieces = new LinkedHashMap<>();
+            for (Use use : uses.stream()
+                    .filter(each -> each.startOffset() < each.endOffset())
+                    .toList()) {
+                try {
+                    reader.pieces(use.partition(), new ChunkRef(object, use.startOffset(), use.endOffset(), -1))
+                            .forEach(piece -> pieces.put(piece, use));
+                } catch (BucketException e) {
+                    onUnreadable(new Fault(use, object.key(), References.requireLoss(e)));
+                }
+            }
+            List<BucketReader.Piece> adjacent = new ArrayList<>();
+            for (BucketReader.Piece piece : pieces.keySet().stream()
+                    .sorted(Comparator.comparingInt(each -> each.extent().position()))
+                    .toList()) {
+                if (!adjacent.isEmpty()
+                        && (piece.extent().position() > endPosition(adjacent.get(adjacent.size() - 1))
+                                || endPosition(piece) - adjacent.get(0).extent().position()
+                                        > ObjectBuilder.EXTENT_BYTES)) {
+                    verify(object.key(), adjacent, pieces);
+                    adjacent.clear();
+                }
+                adjacent.add(piece);
+            }
+            if (!adjacent.isEmpty()) {
+                verify(object.key(), adjacent, pieces);
+            }
+        }
+
+        private static int endPosition(BucketReader.Piece piece) {
+            return piece.extent().position() + piece.extent().sizeInBytes();
+        }
+
+        /** Takes one request, because a pack has many small extents. */
+        private void verify(ObjectKey key, List<BucketReader.Piece> adjacent, Map<BucketReader.Piece, Use> uses)
+                throws BucketException {
+            int start = adjacent.get(0).extent().position();
+            ByteBuffer bytes = ByteBuffer.allocate(
+                    adjacent.stream().mapToInt(Reading::endPosition).max().orElseThrow() - start);
+            boolean fetched = !bytes.hasRemaining();
+            for (BucketReader.Piece piece : adjacent) {
+                try {
+                    if (!fetched) {
+                        store.read(key.path(), start, bytes.duplicate());
+                        fetched = true;
+                    }
+                    piece.batchesIn(bytes.slice(
+                            piece.extent().position() - start, piece.extent().sizeInBytes()));
+                } catch (BucketException e) {
+                    onUnreadable(new Fault(uses.get(piece), key, References.requireLoss(e)));
+                }
+            }
+            listener.onRead(adjacent.get(adjacent.size() - 1).endOffset(), bytes.capacity());
+        }
+
+        @Override
+        public void onUnreadable(Fault fault) throws BucketException {
+            listener.onFault(fault);
+        }
+    }
+}

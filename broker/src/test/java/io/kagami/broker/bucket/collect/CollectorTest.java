@@ -1,0 +1,268 @@
+package io.kagami.broker.bucket.collect;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kagami.broker.bucket.format.BucketReader;
+import io.kagami.broker.bucket.format.Point;
+import io.kagami.broker.bucket.format.PointKey;
+import io.kagami.broker.bucket.format.Points;
+import io.kagami.broker.bucket.store.BucketException;
+import io.kagami.broker.bucket.store.MemoryStore;
+import io.kagami.broker.bucket.store.ObjectStore;
+import io.kagami.broker.metadata.core.BucketHead;
+import io.kagami.broker.metadata.core.ObjectKey;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class CollectorTest {
+    private static final int HISTORY = 10;
+    private static final long YEAR_MS = TimeUnit.DAYS.toMillis(365);
+
+    private interface Hook {
+        void before(String operation, String key) throws BucketException;
+    }
+
+    private static final Hook NO_HOOK = (operation, key) -> {};
+
+    private Hook hook = NO_HOOK;
+    private final MemoryStore store = new MemoryStore() {
+        @Override
+        public ByteBuffer get(String key) throws BucketException {
+            hook.before("get", key);
+            return super.get(key);
+        }
+
+        @Override
+        public void list(String directory, String afterKey, Predicate<ObjectStore.Entry> visitor)
+                throws BucketException {
+            hook.before("list", directory);
+            super.list(directory, afterKey, visitor);
+        }
+
+        @Override
+        public void delete(List<String> keys) throws BucketException {
+            for (String key : keys) {
+                hook.before("delete", key);
+                objects.remove(key);
+            }
+        }
+    };
+    private final Points points = new Points(store);
+    private final StoredHistory history = new StoredHistory(store, "a");
+
+    private long collect() throws BucketException {
+        return collect(KeyWindow.CAPACITY);
+    }
+
+    private long collect(int windowKeys) throws BucketException {
+        return new Collector(store, "a", StoredHistory.INTERVAL_MS, HISTORY * StoredHistory.INTERVAL_MS, windowKeys)
+                .run();
+    }
+
+    private void assertReadable(List<PointKey> keys) throws IOException {
+        assertThat(keys).isNotEmpty();
+        for (PointKey key : keys) {
+            BucketHead head = points.read(key).head(StoredHistory.PARTITION);
+            AtomicLong count = new AtomicLong(head.startOffset());
+            new BucketReader(store)
+                    .read(
+                            StoredHistory.PARTITION,
+                            head,
+                            head.startOffset(),
+                            head.endOffset(),
+                            (piece, batches) -> count.incrementAndGet());
+            assertThat(count).hasValue(head.endOffset());
+        }
+    }
+
+    private void reset(Map<String, byte[]> objects) {
+        store.objects.clear();
+        store.objects.putAll(objects);
+    }
+
+    @Test
+    void keepsTheHistoryAndPinsAndTouchesNothingForeign() throws IOException {
+        new StoredHistory(store, "ab").run(30, true);
+        List.of("a/data/0.txt", "a/points/0", "a/notes", "pins/x", "readme")
+                .forEach(key -> store.objects.put(key, new byte[1]));
+        Set<String> foreign = Set.copyOf(store.objects.keySet());
+        points.pin("p", points.read(history.run(30, true)));
+        history.run(96, true);
+        collect();
+        int size = store.objects.size();
+        history.run(1_200, true);
+        collect();
+
+        assertThat(store.objects.keySet()).containsAll(foreign).hasSize(size);
+        assertThat(points.available("a")).hasSize(HISTORY + 2);
+        assertReadable(points.available("a"));
+        assertThat(collect()).isZero();
+        points.unpin("p");
+        assertThat(collect()).isPositive();
+    }
+
+    @Test
+    void deletesTheSameWithLittleMemory() throws IOException {
+        history.run(100, true);
+        Map<String, byte[]> before = Map.copyOf(store.objects);
+        collect();
+        Set<String> expected = Set.copyOf(store.objects.keySet());
+        reset(before);
+        collect(4);
+
+        assertThat(store.objects.keySet()).isEqualTo(expected).hasSizeLessThan(before.size() / 2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {-20, 20})
+    void aWrongClockNeitherShortensNorProlongsTheHistory(int years) throws IOException {
+        history.run(20, true);
+        for (int round = 0; round < 40; round++) {
+            history.timeMs += years * YEAR_MS * (round == 0 ? 1 : round == 15 ? -1 : 0);
+            history.run(1, true);
+            collect();
+            assertThat(points.list("a")).hasSizeBetween(HISTORY + 1, HISTORY + 2);
+        }
+    }
+
+    @Test
+    void quickRetriesDoNotShortenTheHistory() throws IOException {
+        history.run(5, true);
+        for (int retry = 0; retry < 100; retry++) {
+            history.timeMs -= StoredHistory.INTERVAL_MS - 1_000;
+            history.point(false);
+        }
+        assertThat(collect()).isZero();
+    }
+
+    @Test
+    void theNewestCompletePointStaysAlsoIfALaterOneArrivesTooLate() throws IOException {
+        PointKey complete = history.run(30, true);
+        PointKey late = history.run(1, true);
+        byte[] delayed = store.objects.remove(late.path());
+        history.run(200, false);
+        collect();
+        store.objects.put(late.path(), delayed);
+        collect();
+
+        assertReadable(List.of(complete));
+        assertThat(store.objects).hasSizeLessThan(80);
+        history.run(1, true);
+        collect();
+        assertThat(points.list("a")).doesNotContain(complete, late);
+    }
+
+    @Test
+    void aPointThatCannotBeDeletedIsRetainedAndHoldsUpNothingElse() throws IOException {
+        PointKey stuck = history.run(5, true);
+        history.run(200, true);
+        hook = (operation, key) -> {
+            if (operation.equals("delete") && key.equals(stuck.path())) {
+                throw new BucketException(BucketException.Kind.DENIED, key, "denied");
+            }
+        };
+
+        assertThatThrownBy(this::collect).isInstanceOf(BucketException.class);
+        assertThat(points.list("a")).hasSize(HISTORY + 2).contains(stuck);
+        assertReadable(points.list("a"));
+        assertThat(store.objects).hasSizeLessThan(70);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"pin", "point", "pack", "page"})
+    void whatIsUnreadableProtectsItsObjectsAndNoLaterOnes(String kind) throws IOException {
+        PointKey old = history.run(30, !kind.equals("pin"));
+        points.pin("p", points.read(old));
+        List<String> damaged =
+                switch (kind) {
+                    case "pin" -> List.of(points.pins().get(0).path());
+                    case "point" -> List.of(old.path());
+                    case "pack" ->
+                        List.of(history.head.tail().orElseThrow().key().path());
+                    default ->
+                        history.head.chunks().pages().get(0).copies().stream()
+                                .map(ObjectKey::path)
+                                .toList();
+                };
+        history.run(300, false);
+        damaged.forEach(key -> store.objects.get(key)[store.objects.get(key).length - 1] ^= 1);
+        collect();
+
+        assertThat(store.objects).hasSizeLessThan(110);
+        damaged.forEach(key -> store.objects.get(key)[store.objects.get(key).length - 1] ^= 1);
+        assertReadable(points.available("a"));
+    }
+
+    @Test
+    void keepsAPackThatOnlyLinksToTheRestOfATruncatedTail() throws IOException {
+        history.run(3, true);
+        BucketHead head = history.head;
+        history.head = new BucketHead(4, 4, 0, 1, head.chunks(), head.tail(), 0, head.facts());
+        for (int i = 0; i < 2 * HISTORY; i++) {
+            history.point(true);
+        }
+        collect();
+        assertReadable(points.list("a"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"outage", "pin", "moved pin", "successor"})
+    void isSafeWhateverHappensBeforeAnyRequest(String event) throws IOException {
+        Point old = points.read(history.run(26, true));
+        history.run(15, true);
+        if (event.equals("moved pin")) {
+            points.pin("first", old);
+        }
+        Map<String, byte[]> before = Map.copyOf(store.objects);
+        history.run(60, true);
+        Map<String, byte[]> later = new HashMap<>(store.objects);
+        later.keySet().removeAll(before.keySet());
+        AtomicInteger left = new AtomicInteger();
+        for (int step = 1; left.get() <= 0; step++) {
+            reset(before);
+            left.set(step);
+            hook = (operation, key) -> {
+                if (left.decrementAndGet() == 0) {
+                    interfere(event, old, later);
+                }
+            };
+            try {
+                collect();
+            } catch (BucketException e) {
+                assertThat(event).isEqualTo("outage");
+            }
+            hook = NO_HOOK;
+            assertReadable(points.available("a"));
+        }
+    }
+
+    private void interfere(String event, Point old, Map<String, byte[]> later) throws BucketException {
+        switch (event) {
+            case "outage" -> throw new BucketException(BucketException.Kind.UNAVAILABLE, "", "down");
+            case "successor" -> {
+                store.objects.putAll(later);
+                collect();
+            }
+            default -> {
+                if (points.available("a").contains(old.key())) {
+                    points.pin("second", old);
+                    points.unpin("first");
+                } else {
+                    assertThatThrownBy(() -> points.pin("second", old)).isInstanceOf(BucketException.class);
+                }
+            }
+        }
+    }
+}

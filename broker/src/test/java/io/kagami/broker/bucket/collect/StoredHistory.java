@@ -1,0 +1,99 @@
+package io.kagami.broker.bucket.collect;
+
+import io.kagami.broker.bucket.format.ChunkPages;
+import io.kagami.broker.bucket.format.ObjectBuilder;
+import io.kagami.broker.bucket.format.Point;
+import io.kagami.broker.bucket.format.PointKey;
+import io.kagami.broker.bucket.store.BucketException;
+import io.kagami.broker.bucket.store.ObjectStore;
+import io.kagami.broker.metadata.core.BucketHead;
+import io.kagami.broker.metadata.core.ChunkList;
+import io.kagami.broker.metadata.core.ChunkRef;
+import io.kagami.broker.metadata.core.ClusterSnapshot;
+import io.kagami.broker.metadata.core.ClusterState;
+import io.kagami.broker.metadata.core.ObjectRef;
+import io.kagami.broker.metadata.core.PartitionId;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+
+/** Writes the objects and points of a cluster with one partition. Each offset has a batch of its own. */
+public final class StoredHistory {
+    public static final long INTERVAL_MS = 30_000;
+    static final PartitionId PARTITION = new PartitionId(new Uuid(1, 2), 0);
+
+    public long timeMs = 1_700_000_000_000L;
+    public BucketHead head = BucketHead.NONE;
+    long round = 1;
+    private final ObjectStore store;
+    private final String prefix;
+    private final ByteBuffer metadata = ByteBuffer.wrap(ClusterSnapshot.encode(ClusterState.EMPTY));
+
+    public StoredHistory(ObjectStore store, String prefix) {
+        this.store = store;
+        this.prefix = prefix;
+    }
+
+    private ObjectBuilder batches(long from, long to, Optional<ObjectRef> previous) {
+        ObjectBuilder builder = new ObjectBuilder();
+        for (long offset = from; offset < to; offset++) {
+            builder.add(
+                    PARTITION,
+                    offset,
+                    offset + 1,
+                    MemoryRecords.withRecords(offset, Compression.NONE, new SimpleRecord(1, new byte[20]))
+                            .buffer(),
+                    previous);
+        }
+        return builder;
+    }
+
+    private void set(long start, long end, ChunkList chunks, Optional<ObjectRef> tail) {
+        head = new BucketHead(round, head.generation(), start, end, chunks, tail, 0, BucketHead.Facts.NONE);
+    }
+
+    /** Appends one offset, and returns the key of its pack. */
+    public String pack() throws BucketException {
+        ObjectRef pack = batches(head.endOffset(), head.endOffset() + 1, head.tail())
+                .store(store, ObjectBuilder.newKey(prefix, round));
+        set(head.startOffset(), head.endOffset() + 1, head.chunks(), Optional.of(pack));
+        return pack.key().path();
+    }
+
+    public String chunk(long from, long to) throws BucketException {
+        ChunkRef chunk = batches(from, to, Optional.empty()).storeChunk(store, ObjectBuilder.newKey(prefix, round));
+        set(
+                head.startOffset(),
+                Math.max(to, head.endOffset()),
+                ChunkPages.with(store, head.chunks(), List.of(chunk), prefix, round),
+                head.tail());
+        return chunk.object().key().path();
+    }
+
+    public PointKey point(boolean complete) throws BucketException {
+        timeMs += INTERVAL_MS;
+        PointKey key = new PointKey(prefix, round, timeMs, 7, complete);
+        new Point(key, round++, Map.of(PARTITION, head), Map.of(), metadata.duplicate(), ByteBuffer.allocate(0))
+                .store(store, key.path());
+        return key;
+    }
+
+    /** The rounds of a log that retains 40 offsets, and has pages, chunks and a tail. Returns the last point. */
+    public PointKey run(int rounds, boolean complete) throws BucketException {
+        PointKey last = null;
+        for (int i = 0; i < rounds; i++) {
+            if (head.endOffset() - head.chunkedEnd() >= 3) {
+                chunk(head.chunkedEnd(), head.endOffset());
+            }
+            pack();
+            set(Math.max(0, head.endOffset() - 40), head.endOffset(), head.chunks(), head.tail());
+            last = point(complete);
+        }
+        return last;
+    }
+}
