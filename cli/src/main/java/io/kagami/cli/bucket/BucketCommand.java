@@ -6,13 +6,20 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** The help entries of {@code kagami bucket}. The launcher runs the subcommands that need no broker with the broker's classes. */
 @Command(
         name = "bucket",
         mixinStandardHelpOptions = true,
-        subcommands = {BucketCommand.Recover.class},
+        subcommands = {
+            BucketCommand.ListHelp.class,
+            BucketCommand.VerifyHelp.class,
+            BucketCommand.Recover.class,
+            BucketCommand.PinHelp.class,
+            BucketCommand.DeleteHelp.class
+        },
         description = "List, verify and recover the backups in a bucket.",
         footer = {"  kagami bucket recover --config recovered.properties --at 14:30"})
 public final class BucketCommand implements Runnable {
@@ -79,6 +86,98 @@ public final class BucketCommand implements Runnable {
             throw new ParameterException(
                     spec.commandLine(), "Run this command with the launcher, and with 'bucket' as the first argument.");
         }
+    }
+
+    @Command(
+            name = "list",
+            mixinStandardHelpOptions = true,
+            sortOptions = false,
+            description = {"Show each cluster with the periods of its points, and its pins."},
+            footer = {
+                "  kagami bucket list --config server.properties",
+                "  kagami bucket list --url file:/mnt/backup --all"
+            })
+    @SuppressWarnings("UnusedVariable") // the fields are there for the help text
+    static final class ListHelp extends Offline {
+        @Option(names = "--all", description = "Show every point with its key.")
+        private boolean all;
+
+        @Option(names = "--json", description = "Print JSON.")
+        private boolean json;
+    }
+
+    @Command(
+            name = "verify",
+            mixinStandardHelpOptions = true,
+            sortOptions = false,
+            description = {
+                "Read a backup, and tell which points can be recovered.",
+                "It downloads each object once. Like recover, it takes lost offsets from other points that have them.",
+                "Exits with 1 if a point is damaged, or if none is complete."
+            },
+            footer = {
+                "  kagami bucket verify --config server.properties",
+                "  kagami bucket verify --config server.properties --at latest"
+            })
+    @SuppressWarnings("UnusedVariable") // the fields are there for the help text
+    static final class VerifyHelp extends Offline {
+        @Option(
+                names = "--at",
+                paramLabel = "WHEN",
+                description = "Only one point: latest, a time, a pin or a key, as for recover (default: all points).")
+        private String at;
+
+        @Option(names = "--json", description = "Print JSON.")
+        private boolean json;
+    }
+
+    @Command(
+            name = "pin",
+            mixinStandardHelpOptions = true,
+            sortOptions = false,
+            description = {
+                "Keep a point beyond bucket.history.ms, or release it.",
+                "A pin never expires. The check names those that are older than a week and than the history."
+            },
+            footer = {
+                "  kagami bucket pin incident --config server.properties --at '2h ago'",
+                "  kagami bucket pin incident --config server.properties --off"
+            })
+    @SuppressWarnings("UnusedVariable") // the fields are there for the help text
+    static final class PinHelp extends Offline {
+        @Parameters(paramLabel = "NAME", description = "Letters, digits, dots, dashes and underscores.")
+        private String name;
+
+        @Option(names = "--at", paramLabel = "WHEN", description = AT)
+        private String at;
+
+        @Option(names = "--off", description = "Remove the pin.")
+        private boolean off;
+
+        @Option(names = "--json", description = "Print JSON.")
+        private boolean json;
+    }
+
+    @Command(
+            name = "delete",
+            mixinStandardHelpOptions = true,
+            sortOptions = false,
+            description = {
+                "Delete the whole backup of a cluster that no longer writes.",
+                "It refuses a cluster that is pinned, or has written in the last four intervals or the last minute.",
+                "After an interruption, run the same command again."
+            },
+            footer = {"  kagami bucket delete CLUSTER --config server.properties"})
+    @SuppressWarnings("UnusedVariable") // the fields are there for the help text
+    static final class DeleteHelp extends Offline {
+        @Parameters(paramLabel = "CLUSTER", description = "Its whole name, as list shows it.")
+        private String name;
+
+        @Option(names = "--yes", description = "Skip the prompt. Required without a terminal.")
+        private boolean yes;
+
+        @Option(names = "--json", description = "Print JSON.")
+        private boolean json;
     }
 
     @Command(

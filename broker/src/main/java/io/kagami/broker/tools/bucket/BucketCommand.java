@@ -93,6 +93,10 @@ public final class BucketCommand {
 
     private static Subcommand named(String name) {
         return switch (name) {
+            case "list" -> new ListCommand();
+            case "verify" -> new VerifyCommand();
+            case "pin" -> new PinCommand();
+            case "delete" -> new DeleteCommand();
             case "recover" -> new RecoverBucket();
             default -> throw CommandRefused.usage("unknown subcommand " + Printable.of(name));
         };

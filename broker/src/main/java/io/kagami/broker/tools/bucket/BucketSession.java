@@ -26,7 +26,7 @@ final class BucketSession implements AutoCloseable {
     private final ObjectStore store;
     private final ObjectStore impatient;
     private final Disk disk;
-    private final PrintStream out;
+    private PrintStream out;
     private final PrintStream err;
 
     BucketSession(BucketOptions options, BucketCommand.Stores stores, Disk disk, PrintStream out, PrintStream err)
@@ -69,6 +69,17 @@ final class BucketSession implements AutoCloseable {
 
     PrintStream out() {
         return out;
+    }
+
+    /** Leaves standard output to a JSON result. */
+    void moveOutputToErr() {
+        out = err;
+    }
+
+    void requireWritable() {
+        if (options.versions) {
+            throw CommandRefused.usage("--versions only applies to list, verify and recover");
+        }
     }
 
     PrintStream err() {

@@ -1,0 +1,82 @@
+package io.kagami.broker.tools.bucket;
+
+import io.kagami.broker.bucket.format.PointKey;
+import io.kagami.protocol.JsonText;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.BiPredicate;
+import java.util.stream.IntStream;
+import picocli.CommandLine.Option;
+
+/** Prints a subcommand's result as text, or with {@code --json} as one object. */
+final class Report {
+    @Option(names = "--json")
+    private boolean json;
+
+    /** With JSON, the session's other output moves to standard error. Returns the stream for the result. */
+    PrintStream open(BucketSession session) {
+        PrintStream out = session.out();
+        if (json) {
+            session.moveOutputToErr();
+        }
+        return out;
+    }
+
+    void print(PrintStream out, Map<String, Object> object, List<String> lines) {
+        (json ? List.of(JsonText.write(object)) : lines).forEach(out::println);
+    }
+
+    /** @param pairs names and values in turn */
+    static Map<String, Object> object(Object... pairs) {
+        Map<String, Object> object = new LinkedHashMap<>();
+        for (int i = 0; i < pairs.length; i += 2) {
+            object.put((String) pairs[i], pairs[i + 1]);
+        }
+        return object;
+    }
+
+    static Map<String, Object> json(PointKey point) {
+        return object("key", point.path(), "timeMs", point.timeMs(), "complete", point.complete());
+    }
+
+    /** Groups consecutive points that belong together. */
+    static List<List<PointKey>> runs(Collection<PointKey> points, BiPredicate<PointKey, PointKey> together) {
+        List<List<PointKey>> runs = new ArrayList<>();
+        PointKey previous = null;
+        for (PointKey point : points) {
+            if (previous == null || !together.test(previous, point)) {
+                runs.add(new ArrayList<>());
+            }
+            runs.get(runs.size() - 1).add(point);
+            previous = point;
+        }
+        return runs;
+    }
+
+    static String span(List<PointKey> run) {
+        return "  " + Times.format(run.get(0).timeMs())
+                + (run.size() == 1
+                        ? ""
+                        : " to " + Times.format(run.get(run.size() - 1).timeMs())) + "  " + count(run.size(), "point");
+    }
+
+    static String count(long number, String noun) {
+        return String.format(Locale.ROOT, "%,d %s%s", number, noun, number == 1 ? "" : "s");
+    }
+
+    /** The median time after a complete point; incomplete rounds are repeated sooner. */
+    static long intervalMs(List<PointKey> points, long defaultMs) {
+        long[] gaps = IntStream.range(1, points.size())
+                .filter(i -> points.get(i - 1).complete())
+                .mapToLong(i -> points.get(i).timeMs() - points.get(i - 1).timeMs())
+                .filter(gap -> gap > 0)
+                .sorted()
+                .toArray();
+        return gaps.length < 3 ? defaultMs : gaps[gaps.length / 2];
+    }
+}

@@ -1,0 +1,229 @@
+package io.kagami.broker.tools.bucket;
+
+import io.kagami.broker.bucket.collect.Verification;
+import io.kagami.broker.bucket.collect.Verification.Damage;
+import io.kagami.broker.bucket.format.Point;
+import io.kagami.broker.bucket.format.PointKey;
+import io.kagami.broker.bucket.format.PointState;
+import io.kagami.broker.bucket.store.BucketException;
+import io.kagami.broker.bucket.store.ObjectStore;
+import io.kagami.broker.metadata.core.ObjectKey;
+import io.kagami.broker.tools.command.StorageTool;
+import io.kagami.protocol.Printable;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.kafka.common.Uuid;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code kagami bucket verify}: reads everything that a cluster's points need, and tells which of them can be recovered. */
+final class VerifyCommand implements BucketCommand.Subcommand {
+    private static final int LINES_MAX = 20;
+    private static final int OBJECTS_MAX = 1_000;
+
+    /** The names appear in the JSON output. */
+    private enum State {
+        INTACT("intact"),
+        SUBSTITUTED("recoverable: other objects have the lost offsets"),
+        DAMAGED("DAMAGED");
+
+        private final String text;
+
+        State(String text) {
+            this.text = text;
+        }
+    }
+
+    private record LostObject(Map<String, Object> json, String line, boolean substituted) {}
+
+    @Option(names = "--at")
+    private String at;
+
+    @Mixin
+    private Report report;
+
+    private final Map<PointKey, State> states = new LinkedHashMap<>();
+    private final Map<String, LostObject> lost = new LinkedHashMap<>();
+    private final Map<Uuid, String> topicNames = new HashMap<>();
+
+    @Override
+    public int run(BucketSession session) throws IOException {
+        PrintStream out = report.open(session);
+        Optional<Point> chosen = at == null
+                ? Optional.empty()
+                : Optional.of(PointChoice.of(session, at, point -> point.key().complete())
+                        .point());
+        List<PointKey> keys = chosen.isPresent() ? List.of(chosen.get().key()) : session.history();
+        String prefix = keys.get(0).prefix();
+        long bytes = chosen.isPresent()
+                ? chosen.get().heads().values().stream()
+                        .mapToLong(head -> head.chunks().sizeInBytes())
+                        .sum()
+                : size(session.store(), prefix);
+        try (Progress progress = session.progress("Verified", bytes);
+                Verification verification = new Verification(session.store(), progress::add)) {
+            for (PointKey key : keys) {
+                verify(session, verification, key);
+            }
+        }
+        Optional<PointKey> newest =
+                states.keySet().stream().filter(this::isRecoverable).reduce((older, newer) -> newer);
+        boolean passed = newest.isPresent() && !states.containsValue(State.DAMAGED);
+        report.print(
+                out,
+                Report.object(
+                        "cluster", prefix,
+                        "passed", passed,
+                        "newestRecoverable", newest.map(Report::json).orElse(null),
+                        "lostObjects",
+                                lost.values().stream().map(LostObject::json).toList(),
+                        "points", states.keySet().stream().map(this::json).toList()),
+                lines(prefix, newest));
+        return passed ? StorageTool.OK : StorageTool.FAILED;
+    }
+
+    private static long size(ObjectStore store, String prefix) throws BucketException {
+        AtomicLong bytes = new AtomicLong();
+        store.list(ObjectKey.directory(prefix), "", entry -> {
+            bytes.addAndGet(entry.sizeInBytes());
+            return true;
+        });
+        return bytes.get();
+    }
+
+    /** A point that expires meanwhile is left out, because its objects are being collected. */
+    private void verify(BucketSession session, Verification verification, PointKey key) throws IOException {
+        try {
+            List<Damage> found = verification.check(session.points().read(key));
+            Point retained = found.isEmpty() ? null : session.points().read(key);
+            for (Damage damage : found) {
+                add(damage, retained);
+            }
+            states.put(
+                    key,
+                    found.isEmpty()
+                            ? State.INTACT
+                            : found.stream().allMatch(Damage::substituted) ? State.SUBSTITUTED : State.DAMAGED);
+        } catch (BucketException e) {
+            if (!e.isLoss()) {
+                throw e;
+            }
+            if (e.kind() == BucketException.Kind.DAMAGED) {
+                states.put(key, State.DAMAGED);
+                add(
+                        e.key(),
+                        new LostObject(
+                                Report.object("key", e.key(), "fault", e.kind().name(), "substituted", false),
+                                Printable.text(e.getMessage()),
+                                false));
+            }
+        }
+    }
+
+    private void add(Damage damage, Point point) throws BucketException {
+        Uuid id = damage.partition().topicId();
+        if (!topicNames.containsKey(id)) {
+            PointState.withoutSecrets(point)
+                    .topics()
+                    .values()
+                    .forEach(topic -> topicNames.put(topic.id(), topic.name()));
+        }
+        String topic = topicNames.computeIfAbsent(id, Uuid::toString);
+        int partition = damage.partition().partition();
+        add(
+                damage.key() + damage.partition(),
+                new LostObject(
+                        Report.object(
+                                "key",
+                                damage.key(),
+                                "fault",
+                                damage.kind().name(),
+                                "substituted",
+                                damage.substituted(),
+                                "topic",
+                                topic,
+                                "partition",
+                                partition,
+                                "startOffset",
+                                damage.startOffset(),
+                                "endOffset",
+                                damage.endOffset()),
+                        Printable.of(damage.key()) + " is "
+                                + damage.kind().name().toLowerCase(Locale.ROOT) + ": " + Printable.of(topic) + "-"
+                                + partition + ", offsets " + damage.startOffset() + " to " + (damage.endOffset() - 1)
+                                + (damage.substituted() ? ", which other objects have" : ""),
+                        damage.substituted()));
+    }
+
+    private void add(String name, LostObject object) {
+        if (lost.size() < OBJECTS_MAX) {
+            lost.merge(name, object, (first, next) -> first.substituted ? next : first);
+        }
+    }
+
+    private boolean isRecoverable(PointKey key) {
+        return key.complete() && states.get(key) != State.DAMAGED;
+    }
+
+    private Map<String, Object> json(PointKey key) {
+        Map<String, Object> json = Report.json(key);
+        json.put("state", states.get(key).name());
+        json.put("recoverable", isRecoverable(key));
+        return json;
+    }
+
+    private List<String> lines(String prefix, Optional<PointKey> newest) {
+        List<String> lines = new ArrayList<>(List.of("Cluster " + Printable.of(prefix)));
+        addSome(
+                lines,
+                Report.runs(states.keySet(), (older, newer) -> states.get(older) == states.get(newer)).stream()
+                        .map(this::line)
+                        .toList());
+        if (!lost.isEmpty()) {
+            lines.add("Lost objects");
+            addSome(
+                    lines,
+                    lost.values().stream()
+                            .sorted(Comparator.comparing(LostObject::substituted))
+                            .map(object -> "  " + object.line)
+                            .toList());
+        }
+        lines.add(newest.map(key -> "The newest of these points that can be recovered whole is of "
+                        + Times.format(key.timeMs()) + ".")
+                .orElse(
+                        states.isEmpty()
+                                ? "The points have expired meanwhile. Pin one, and verify that."
+                                : "None of these points can be recovered whole."));
+        if (states.containsValue(State.SUBSTITUTED)) {
+            lines.add("A point with lost objects depends on other points. If you pin it, pin an intact one too.");
+        }
+        if (states.containsValue(State.DAMAGED)) {
+            lines.add(
+                    "If the cluster is running, kagami storage scrub uploads again what its replicas still have. Otherwise, recover another point,"
+                            + " or use --topics or --accept-loss.");
+        }
+        return lines;
+    }
+
+    private String line(List<PointKey> run) {
+        long incomplete = run.stream().filter(key -> !key.complete()).count();
+        return Report.span(run) + (incomplete == 0 ? "" : " (" + incomplete + " incomplete)") + "  "
+                + states.get(run.get(0)).text;
+    }
+
+    private static void addSome(List<String> lines, List<String> added) {
+        added.stream().limit(LINES_MAX).forEach(lines::add);
+        if (added.size() > LINES_MAX) {
+            lines.add("  --json shows " + (added.size() - LINES_MAX) + " more.");
+        }
+    }
+}

@@ -1,0 +1,184 @@
+package io.kagami.broker.tools.bucket;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.broker.bucket.collect.StoredHistory;
+import io.kagami.broker.bucket.format.PointKey;
+import io.kagami.broker.bucket.store.BucketException;
+import io.kagami.broker.bucket.store.MemoryStore;
+import io.kagami.broker.bucket.store.ObjectStore;
+import io.kagami.protocol.JsonText;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Test;
+
+/** The subcommands list, verify, pin and delete. */
+class UpkeepCommandsTest {
+    private final Map<String, Long> writtenMs = new HashMap<>();
+    private final AtomicLong readBytes = new AtomicLong();
+    private long storeMs;
+    private final MemoryStore store = new MemoryStore() {
+        @Override
+        public void put(String key, List<ByteBuffer> parts) throws BucketException {
+            writtenMs.put(key, storeMs);
+            super.put(key, parts);
+        }
+
+        @Override
+        public void read(String key, long position, ByteBuffer target) throws BucketException {
+            readBytes.addAndGet(target.remaining());
+            super.read(key, position, target);
+        }
+
+        @Override
+        public void list(String directory, String afterKey, Predicate<ObjectStore.Entry> visitor)
+                throws BucketException {
+            super.list(
+                    directory,
+                    afterKey,
+                    entry -> visitor.test(new ObjectStore.Entry(
+                            entry.key(), entry.sizeInBytes(), writtenMs.getOrDefault(entry.key(), storeMs))));
+        }
+    };
+    private final StoredHistory history = new StoredHistory(store, "a.1");
+
+    private String run(int exitCode, String command) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        ByteArrayOutputStream err = new ByteArrayOutputStream();
+        int actual = BucketCommand.run(
+                (command + " --url file:/bucket").split(" "),
+                new PrintStream(out, true, StandardCharsets.UTF_8),
+                new PrintStream(err, true, StandardCharsets.UTF_8),
+                (config, oldest) -> store);
+        assertThat(actual).as("%s%s", out, err).isEqualTo(exitCode);
+        
+        return out.toString(StandardCharsets.UTF_8);
+    }
+
+    private List<Object> column(int exitCode, String command, String list, String key) {
+        Map<?, ?> json = (Map<?, ?>) JsonText.read(run(exitCode, command + " --json"));
+        return ((List<?>) json.get(list))
+                .stream().<Object>map(row -> ((Map<?, ?>) row).get(key)).toList();
+    }
+
+    @Test
+    void threeDaysOfPointsFitOnAScreen() throws IOException {
+        assertThat(column(0, "list", "clusters", "cluster")).isEmpty();
+        new StoredHistory(store, "b.1").run(3, false);
+        for (int i = 0; i < 8_640; i++) {
+            history.point(i % 100 >= 5);
+        }
+        run(0, "pin drill --cluster a");
+
+        assertThat(run(0, "list").lines()).hasSizeLessThan(25);
+        assertThat(column(0, "list", "clusters", "points"))
+                .map(points -> ((List<?>) points).size())
+                .containsExactly(8_640, 3);
+        assertThat(run(0, "list --all --cluster b")).contains("b.1/points/").doesNotContain("a.1");
+        run(1, "list --cluster c");
+    }
+
+    @Test
+    void verifyDoesNotReadAnObjectForEachPoint() throws IOException {
+        history.run(100, true);
+        long bytes = store.objects.subMap("a.1/data/", "a.1/points/").values().stream()
+                .mapToLong(object -> object.length)
+                .sum();
+
+        assertThat(column(0, "verify", "points", "state")).hasSize(100).containsOnly("INTACT");
+        assertThat(readBytes.get()).isLessThan(2 * bytes);
+    }
+
+    @Test
+    void verifyNamesAnyDamagedObject() throws IOException {
+        history.run(30, true);
+        store.objects.forEach((key, bytes) -> {
+            for (int position : new int[] {7, bytes.length - 1}) {
+                bytes[position] ^= 1;
+                ByteArrayOutputStream out = new ByteArrayOutputStream();
+                PrintStream both = new PrintStream(out, true, StandardCharsets.UTF_8);
+                BucketCommand.run("verify --url file:/bucket".split(" "), both, both, (config, oldest) -> store);
+                assertThat(out.toString(StandardCharsets.UTF_8)).contains(key);
+                bytes[position] ^= 1;
+            }
+        });
+    }
+
+    @Test
+    void anUploadMakesTheOlderPointsRecoverableAgain() throws IOException {
+        history.chunk(0, 5);
+        PointKey first = history.point(true);
+        String chunk = history.chunk(5, 9);
+        history.run(2, true);
+        store.objects.remove(chunk);
+
+        assertThat(column(1, "verify", "points", "recoverable")).containsExactly(true, false, false);
+        assertThat(run(1, "verify")).contains(chunk);
+        assertThat(column(0, "verify --at " + first.path(), "points", "state")).containsExactly("INTACT");
+        run(1, "pin damaged");
+
+        history.chunk(5, 9);
+        history.point(true);
+        assertThat(column(0, "verify", "points", "state"))
+                .containsExactly("INTACT", "SUBSTITUTED", "SUBSTITUTED", "INTACT");
+        assertThat(column(0, "verify", "lostObjects", "key")).containsExactly(chunk);
+    }
+
+    @Test
+    void verifyFailsWithoutACompletePoint() throws IOException {
+        run(1, "verify");
+        history.run(2, false);
+        assertThat(column(1, "verify", "points", "recoverable")).containsOnly(false);
+    }
+
+    @Test
+    void aPinIsNeverMovedByAccident() throws IOException {
+        PointKey first = history.run(2, true);
+        run(0, "pin drill");
+        run(0, "pin drill");
+        history.run(1, true);
+        run(1, "pin drill");
+        run(2, "pin ../a.1");
+        run(2, "pin");
+        run(1, "pin drill --off --cluster b");
+        store.objects.remove(first.path());
+
+        assertThat(column(0, "verify --at drill", "points", "key")).containsExactly(first.path());
+        assertThat(((Map<?, ?>) JsonText.read(run(0, "pin drill --off --json"))).get("pinned"))
+                .isEqualTo(false);
+        run(1, "pin drill --off");
+    }
+
+    @Test
+    void deleteTakesOnlyAQuietUnpinnedClusterAfterAConfirmation() throws IOException {
+        new StoredHistory(store, "a.12").run(3, true);
+        store.objects.put("a.1/data/notes", new byte[1]);
+        Set<String> foreign = Set.copyOf(store.objects.keySet());
+        history.run(30, true);
+        Set<String> all = Set.copyOf(store.objects.keySet());
+
+        storeMs = 100_000;
+        run(1, "delete a.1 --yes");
+        storeMs = 200_000;
+        run(0, "pin drill --cluster a.1");
+        run(1, "delete a.1 --yes");
+        run(0, "pin drill --off");
+        run(1, "delete a.1");
+        run(1, "delete a --yes");
+        run(2, "delete a.1 --yes --versions");
+        assertThat(store.objects.keySet()).isEqualTo(all);
+
+        assertThat(((Map<?, ?>) JsonText.read(run(0, "delete a.1 --yes --json"))).get("points"))
+                .isEqualTo(30L);
+        assertThat(store.objects.keySet()).isEqualTo(foreign);
+    }
+}
