@@ -9,6 +9,8 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.bucket.Recovered;
+import io.kagami.sim.bucket.SimBucket;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.mirror.TargetWorld;
@@ -169,6 +171,29 @@ class ConsistentFailoverTest {
         awaitCut(cause.name(), cut -> cut.notes().stream()
                 .anyMatch(note -> cause.name().equals(note.values().get(Notice.CAUSE))));
         assertThat(assertRefused(ALL, StatusCode.CUT_UNPROVEN).values()).containsEntry(Notice.CAUSE, cause.name());
+    }
+
+    @Test
+    void aRecoveryOfOneTopicReachesTheCutAndNamesTheOthers() {
+        simulate(() -> {
+            Map<String, String> settings = SimBucket.settings(2_000, 600_000);
+            SimBucket bucket = new SimBucket(world.world);
+            world.world.nodes().forEach(node -> node.settings().putAll(settings));
+            world.crash(false);
+            startWithCut();
+            tangle(2);
+            Recovered recovered =
+                    new Recovered(world.world, "drill", settings).open(bucket.awaitPoint(), "--topics", SHARED.topic());
+
+            world.operator.via(recovered.node, () -> assertThat(
+                            TargetWorld.codes(Operator.ok(world.operator.stop(ALL, Permit.CONSISTENT))
+                                    .notices()))
+                    .contains(StatusCode.CUT_REACHED, StatusCode.CUT_TOPICS_TORN));
+            assertThat(Snapshot.ofRequests(recovered.applications, SHARED, List.of())
+                            .visible())
+                    .extracting(record -> Utils.utf8(record.value()))
+                    .containsExactly("kept");
+        });
     }
 
     @Test

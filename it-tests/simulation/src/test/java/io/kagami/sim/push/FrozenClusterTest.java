@@ -14,6 +14,8 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.Seeds;
+import io.kagami.sim.bucket.Recovered;
+import io.kagami.sim.bucket.SimBucket;
 import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.world.World;
 import java.time.Duration;
@@ -28,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The standby itself restarts frozen, so that the auditors apply and it can have three nodes. */
+/** In most tests the standby itself restarts frozen, so that the auditors apply and it can have three nodes. */
 class FrozenClusterTest {
     private static final long SYNCS_MS = 15_000;
     private static final String LOCAL = "local";
@@ -186,6 +188,67 @@ class FrozenClusterTest {
             assertThat(localStart(world)).isPositive();
             assertThat(world.applications.committed("own", LOCAL, 0)).isEqualTo(-1);
         });
+    }
+
+    @Test
+    void aPushContinuesThroughATakeOver() {
+        simulate(1, world -> {
+            spoil(world);
+            ok(world.operator.stop(TOPIC));
+            ok(world.operator.push(TOPIC, Permit.RECREATE));
+            takeOver(world);
+            world.writer.write(3);
+            assertThat(world.awaitPushed()).isEmpty();
+            assertThat(codes(ok(world.operator.handOver(TOPIC, HANDOVER_MS))))
+                    .doesNotContain(StatusCode.FROZEN_HANDOVER);
+            world.mirror.awaitPhase(TOPIC, Phase.MIRRORING);
+            world.mirror.awaitEqual();
+        });
+    }
+
+    @Test
+    void aNewMirrorCanPush() {
+        simulate(1, world -> {
+            ok(world.operator.stop(TOPIC));
+            world.source.delete(TOPIC);
+            world.operator = new Operator(world.simulated, "next", world.mirror.auditor);
+            ok(world.operator.create(Map.of("bootstrap.servers", world.source.bootstrapServers())));
+            ok(world.operator.push(TOPIC));
+            ok(world.operator.handOver(TOPIC, HANDOVER_MS));
+            world.requireIdentical(0, world.log(0).end);
+            assertThat(world.offsetOnTarget(GROUP)).isEqualTo(committed);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRecoveredClusterResumesNoPushOrForwarding(boolean forwarded) {
+        Seeds.range(1)
+                .forEach(seed -> World.run(seed, simulated -> {
+                    SimBucket bucket = new SimBucket(simulated);
+                    Map<String, String> settings = SimBucket.settings(2_000, 600_000);
+                    PushWorld world = new PushWorld(simulated, 1, settings);
+                    if (forwarded) {
+                        world.mirrorTopic();
+                        ok(world.operator.forward(TOPIC));
+                    } else {
+                        world.pushDrainedTopic();
+                    }
+                    var point = bucket.awaitPoint();
+                    world.mirror.kill(simulated.nodes().get(0), false);
+                    Recovered recovered = new Recovered(simulated, "drill", settings).open(point);
+                    simulated.sleep(SYNCS_MS);
+
+                    assertThat(recovered
+                                    .node
+                                    .cluster()
+                                    .image()
+                                    .topics()
+                                    .get(TOPIC)
+                                    .role())
+                            .matches(role -> !role.isPushed() && !role.isForwarded());
+                    assertThat(world.source.openConnections()).isZero();
+                }));
     }
 
     private static long localStart(PushWorld world) {

@@ -112,6 +112,13 @@ record CutSelection(MirrorContext mirror, StoredCut stored, Predicate<LocalTopic
                 }
             }
         }
+        if (divides && mirror.isFrozen()) {
+            // A recovery of some topics has left the others on the source, with their parts of later transactions.
+            stored.topics().keySet().stream()
+                    .filter(name -> stored.isTransactional(name)
+                            && mirror.cluster().topic(name).isEmpty())
+                    .forEach(torn::add);
+        }
         return new Caveats(
                 TopicResults.naming(StatusCode.CUT_TOPICS_TORN, List.copyOf(torn)),
                 TopicResults.naming(StatusCode.CUT_TOPICS_BEHIND, List.copyOf(behind)));
