@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
+import io.kagami.it.support.KagamiCluster;
 import io.kagami.it.support.Operator;
 import io.kagami.it.support.security.ClientProperties;
 import io.kagami.it.support.security.SecuredCluster;
@@ -42,6 +43,7 @@ import org.apache.kafka.common.TopicPartitionInfo;
 /** Three Kafka brokers, three Kagami nodes and a mirror, all with SASL_SSL and minimal ACLs. Kagami gets its ACLs from the source. */
 final class Clusters implements AutoCloseable {
     static final String MIRROR = "prod";
+    static final String SECRETS_KEY = Base64.getEncoder().encodeToString(new byte[32]);
 
     private SecuredKafka kafka;
     private SecuredCluster kagami;
@@ -55,6 +57,11 @@ final class Clusters implements AutoCloseable {
 
     /** @param overrides broker configs for both clusters */
     void startWithoutMirror(String name, String version, Map<String, String> overrides) throws Exception {
+        startWithoutMirror(name, version, overrides, Map.of());
+    }
+
+    void startWithoutMirror(String name, String version, Map<String, String> overrides, Map<String, String> onlyKagami)
+            throws Exception {
         Map<String, String> timing = Map.of(
                 "broker.session.timeout.ms",
                 "6000",
@@ -85,14 +92,13 @@ final class Clusters implements AutoCloseable {
             allow(APPLICATION_USER, "CLUSTER kafka-cluster", "IDEMPOTENT_WRITE");
         }
 
-        Path key = Files.writeString(
-                Files.createTempFile(kafka.dir(), "secrets", ".key"),
-                Base64.getEncoder().encodeToString(new byte[32]));
+        Path key = Files.writeString(Files.createTempFile(kafka.dir(), "secrets", ".key"), SECRETS_KEY);
         Map<String, String> config = new HashMap<>(timing);
         config.put("mirror.secrets.key.file", key.toString());
         config.put("default.replication.factor", "3");
         config.put("min.insync.replicas", "2");
         config.putAll(overrides);
+        config.putAll(onlyKagami);
         kagami = SecuredCluster.stopped(name, kafka.ca(), config);
         kagami.nodes().start();
         kagami.nodes().awaitBrokers();
@@ -126,6 +132,10 @@ final class Clusters implements AutoCloseable {
 
     SecuredKafka kafka() {
         return kafka;
+    }
+
+    KagamiCluster nodes() {
+        return kagami.nodes();
     }
 
     ClientProperties kagamiAdministrator() {
