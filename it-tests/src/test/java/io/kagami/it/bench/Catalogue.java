@@ -56,6 +56,11 @@ final class Catalogue {
         rows.add(new ClusterScaleRow(10_000));
         rows.add(new ClusterRecordRow(100));
         rows.add(new ClusterRecordRow(10_000));
+        rows.add(new BucketTransferRow());
+        rows.add(new BucketMemoryRow());
+        rows.add(new BucketPointsRow());
+        rows.add(new BucketChunksRow());
+        rows.add(new BucketSteadyRow());
         rows.add(new ConnectionsRow());
         rows.add(new ReconnectRow());
         rows.add(new SlowProviderRow());

@@ -4,6 +4,8 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -43,8 +45,25 @@ final class Child implements AutoCloseable {
     /** @throws IllegalStateException with the end of its log when it has ended */
     void requireAlive() {
         if (!process.isAlive()) {
-            throw new IllegalStateException(name + " ended with " + process.exitValue() + "; its log:\n" + tail());
+            throw failure();
         }
+    }
+
+    /** Waits for the exit code 0, and returns the peak RSS in MiB. */
+    double awaitSuccess(Duration most) {
+        DoubleSummaryStatistics peakMiB = new DoubleSummaryStatistics();
+        Wait.until(name + " has ended", most, Duration.ofMillis(50), () -> {
+            peakMiB.accept(ProcessUse.peakMiBIfRunning(pid()));
+            return !process.isAlive();
+        });
+        if (process.exitValue() != 0) {
+            throw failure();
+        }
+        return peakMiB.getMax();
+    }
+
+    private IllegalStateException failure() {
+        return new IllegalStateException(name + " ended with " + process.exitValue() + "; its log:\n" + tail());
     }
 
     String tail() {

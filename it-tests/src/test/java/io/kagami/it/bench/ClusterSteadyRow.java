@@ -1,5 +1,6 @@
 package io.kagami.it.bench;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,13 +17,13 @@ record ClusterSteadyRow() implements Row {
     static final String NAME = "cluster-steady";
     static final String RATIO = "CPU against the source alone";
 
-    private static final String TOPIC = "steady";
-    private static final int PARTITIONS = 600;
-    private static final int RECORDS_PER_SECOND = 500;
+    static final String TOPIC = "steady";
+    static final int PARTITIONS = 600;
+    static final int RECORDS_PER_SECOND = 500;
     /** The full rate saturates two cores. The source's batches then grow with any other load, which hides what the mirror costs it. */
     private static final int LIGHT_RECORDS_PER_SECOND = 100;
 
-    private static final int RECORD_BYTES = 300;
+    static final int RECORD_BYTES = 300;
     private static final Duration WARM_UP = Duration.ofSeconds(90);
     private static final Duration WINDOW = Duration.ofSeconds(20);
 
@@ -54,11 +55,10 @@ record ClusterSteadyRow() implements Row {
                 KafkaProducer<byte[], byte[]> producer =
                         Payloads.producer(source.bootstrap(), Map.of("enable.idempotence", true))) {
             source.create(new NewTopic(TOPIC, PARTITIONS, (short) Trio.NODES));
-            Load load = new Load(producer);
+            Load load = new Load(producer, WINDOW);
             load.run(RECORDS_PER_SECOND, WARM_UP);
             double alone = load.percent(RECORDS_PER_SECOND, List.of(source)).get(0);
-            try (Trio standby = Trio.start(system, lab);
-                    HighWatermarks mirrored = HighWatermarks.connect(standby.ports())) {
+            try (Trio standby = Trio.start(system, lab)) {
                 KagamiServer.mirror(standby.bootstrap(), Map.of("bootstrap.servers", source.bootstrap()), TOPIC);
                 load.run(RECORDS_PER_SECOND, WARM_UP);
                 List<Double> both = load.percent(RECORDS_PER_SECOND, List.of(source, standby));
@@ -66,7 +66,7 @@ record ClusterSteadyRow() implements Row {
                 figures.put("source alone CPU %", alone);
                 figures.put("source while mirrored CPU %", both.get(0));
                 figures.put(RATIO, both.get(1) / alone);
-                figures.put("lag records", (double) (load.sent - mirrored.sum(List.of(TOPIC), PARTITIONS)));
+                figures.put("lag records", load.lag(standby));
                 figures.put(Trio.NODE_RSS, Trio.largestPeakMiB(standby.pids()));
                 List<Double> light = load.percent(LIGHT_RECORDS_PER_SECOND, List.of(source, standby));
                 figures.put("light CPU %", light.get(1));
@@ -80,14 +80,16 @@ record ClusterSteadyRow() implements Row {
     }
 
     /** Sends records to the partitions in turn, at a fixed rate. */
-    private static final class Load {
+    static final class Load {
         private final KafkaProducer<byte[], byte[]> producer;
+        private final Duration window;
         private final List<byte[]> values = Payloads.values(RECORD_BYTES);
         private final AtomicReference<Exception> refusal = new AtomicReference<>();
         private long sent;
 
-        Load(KafkaProducer<byte[], byte[]> producer) {
+        Load(KafkaProducer<byte[], byte[]> producer, Duration window) {
             this.producer = producer;
+            this.window = window;
         }
 
         void run(int recordsPerSecond, Duration time) {
@@ -109,12 +111,18 @@ record ClusterSteadyRow() implements Row {
         List<Double> percent(int recordsPerSecond, List<Trio> clusters) {
             List<Double> before = cpuSeconds(clusters);
             long began = System.nanoTime();
-            run(recordsPerSecond, WINDOW);
+            run(recordsPerSecond, window);
             double seconds = Wait.secondsSince(began);
             List<Double> after = cpuSeconds(clusters);
             return IntStream.range(0, clusters.size())
                     .mapToObj(i -> 100 * (after.get(i) - before.get(i)) / seconds)
                     .toList();
+        }
+
+        double lag(Trio standby) throws IOException {
+            try (HighWatermarks mirrored = HighWatermarks.connect(standby.ports())) {
+                return (double) (sent - mirrored.sum(List.of(TOPIC), PARTITIONS));
+            }
         }
 
         private static List<Double> cpuSeconds(List<Trio> clusters) {

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.Uuid;
@@ -77,7 +78,9 @@ final class FakeSource implements Closeable {
 
     private FakeSource(ServerSocket server, int recordBytes) {
         this.server = server;
-        MemoryRecords one = MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[recordBytes]));
+        byte[] value = new byte[recordBytes];
+        new Random(recordBytes).nextBytes(value);
+        MemoryRecords one = MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(value));
         this.batch = new byte[one.sizeInBytes()];
         one.buffer().duplicate().get(batch);
     }

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -80,7 +81,8 @@ final class KagamiServer implements AutoCloseable {
         return server;
     }
 
-    private void writeConfig(Map<String, String> extra) throws IOException {
+    /** Takes effect at the next {@link #spawn}. */
+    void writeConfig(Map<String, String> extra) throws IOException {
         Map<String, String> config = new LinkedHashMap<>();
         config.put("node.id", "1");
         config.put("listeners", "PLAINTEXT://127.0.0.1:" + port);
@@ -97,7 +99,21 @@ final class KagamiServer implements AutoCloseable {
     }
 
     void spawn() throws IOException {
-        Path program = distribution.resolve("bin/kagami");
+        child = launch(label, "server");
+    }
+
+    /** Fills the empty directory of the stopped node from its bucket. Returns the command's peak RSS in MiB. */
+    double recover() throws IOException {
+        try (Child command = launch(label + "-recover", "bucket", "recover")) {
+            return command.awaitSuccess(Duration.ofMinutes(10));
+        }
+    }
+
+    private Child launch(String recording, String... arguments) throws IOException {
+        List<String> command =
+                new ArrayList<>(List.of(distribution.resolve("bin/kagami").toString()));
+        command.addAll(List.of(arguments));
+        command.addAll(List.of("--config", dir.resolve("kagami.properties").toString()));
         Map<String, String> environment = new LinkedHashMap<>();
         if (heap != null) {
             environment.put("KAGAMI_HEAP_OPTS", "-Xms" + heap + " -Xmx" + heap);
@@ -107,17 +123,9 @@ final class KagamiServer implements AutoCloseable {
             environment.put(
                     "KAGAMI_JVM_OPTS",
                     "-XX:StartFlightRecording=settings=profile,dumponexit=true,filename="
-                            + profiles.resolve(label + ".jfr"));
+                            + profiles.resolve(recording + ".jfr"));
         }
-        child = Child.start(
-                "Kagami",
-                List.of(
-                        program.toString(),
-                        "server",
-                        "--config",
-                        dir.resolve("kagami.properties").toString()),
-                environment,
-                dir.resolve("kagami.log"));
+        return Child.start("Kagami", command, environment, dir.resolve("kagami.log"));
     }
 
     KagamiServer awaitServing() {

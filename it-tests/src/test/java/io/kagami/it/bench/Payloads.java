@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -51,6 +52,14 @@ final class Payloads {
         return values;
     }
 
+    /** Random values. SeaweedFS would compress the others, which takes longer than any client's work. */
+    static List<byte[]> incompressible(int size) {
+        List<byte[]> values =
+                Stream.generate(() -> new byte[size]).limit(DIFFERENT).toList();
+        values.forEach(new Random(SEED)::nextBytes);
+        return values;
+    }
+
     /** A value with its number in the first bytes: no two records are the same. */
     static byte[] numbered(byte[] value, long number) {
         byte[] copy = value.clone();
@@ -76,7 +85,11 @@ final class Payloads {
 
     /** Sends that many records to the partitions in turn and waits for the last answer; the first refusal is thrown. */
     static void send(KafkaProducer<byte[], byte[]> producer, String topic, int partitions, long records, int size) {
-        List<byte[]> values = values(size);
+        send(producer, topic, partitions, records, values(size));
+    }
+
+    static void send(
+            KafkaProducer<byte[], byte[]> producer, String topic, int partitions, long records, List<byte[]> values) {
         AtomicReference<Exception> refusal = new AtomicReference<>();
         for (long i = 0; i < records && refusal.get() == null; i++) {
             byte[] value = numbered(values.get((int) (i % values.size())), i);

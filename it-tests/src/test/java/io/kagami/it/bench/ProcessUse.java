@@ -12,7 +12,7 @@ final class ProcessUse {
 
     private static final int STATE = 2;
     private static final int USER = 13;
-    private static final int SYSTEM = 14;
+    private static final int CHILDREN_USER = 15;
 
     private ProcessUse() {}
 
@@ -23,8 +23,18 @@ final class ProcessUse {
 
     /** @param stat content of /proc/PID/stat; the name in it may hold blanks and parentheses */
     static double cpuSeconds(String stat) {
+        return cpuSeconds(stat, USER);
+    }
+
+    /** The system time follows the user time. */
+    private static double cpuSeconds(String stat, int user) {
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-        return (Long.parseLong(fields[USER - STATE]) + Long.parseLong(fields[SYSTEM - STATE])) / TICKS_PER_SECOND;
+        return (Long.parseLong(fields[user - STATE]) + Long.parseLong(fields[user + 1 - STATE])) / TICKS_PER_SECOND;
+    }
+
+    /** CPU seconds of the processes that this one has started and that have ended. */
+    static double endedChildrenCpuSeconds() {
+        return cpuSeconds(read(ProcessHandle.current().pid(), "stat"), CHILDREN_USER);
     }
 
     /** Most memory that was ever resident, MiB. */

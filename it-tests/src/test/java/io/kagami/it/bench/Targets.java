@@ -124,6 +124,11 @@ final class Targets {
                 ClusterResumeRow.NAME,
                 ForwardRow.NAME,
                 CutRow.NAME,
+                BucketTransferRow.NAME,
+                BucketMemoryRow.NAME,
+                BucketPointsRow.NAME,
+                BucketChunksRow.NAME,
+                BucketSteadyRow.NAME,
                 CLUSTER_HALF,
                 CLUSTER_MANY,
                 RECORD_FEW,
@@ -154,6 +159,7 @@ final class Targets {
         pushes(all);
         forwarding(all);
         cuts(all);
+        backup(all);
         brokers(all);
         cluster(all);
         againstRelease(all);
@@ -272,6 +278,29 @@ final class Targets {
         all.add(plain(row + " age of the cut, p99", Side.AT_MOST, 3, 1, " s", row, CutRow.AGE));
         all.add(plain(row + " CPU against no cut", Side.AT_MOST, 1.25, 1.25, "x", row, CutRow.CPU));
         all.add(plain(row + " heap growth while paused", Side.AT_MOST, 96, 64, " MiB", row, CutRow.GROWTH));
+    }
+
+    private static void backup(List<Target> all) {
+        String transfer = BucketTransferRow.NAME;
+        all.add(plain("upload against the SDK", Side.AT_LEAST, 0.7, 0.95, "x", transfer, BucketTransferRow.UPLOAD));
+        all.add(plain("recovery against the SDK", Side.AT_LEAST, 0.6, 0.9, "x", transfer, BucketTransferRow.RECOVERY));
+        for (String row : List.of(transfer, BucketMemoryRow.NAME)) {
+            all.add(plain(row + " peak RSS of a node", Side.AT_MOST, 512, 384, " MiB", row, Trio.NODE_RSS));
+        }
+        String points = BucketPointsRow.NAME;
+        all.add(plain("age of the last complete point, p99", Side.AT_MOST, 60, 35, " s", points, BucketPointsRow.AGE));
+        all.add(new Target(
+                "PUTs an hour",
+                Side.AT_MOST,
+                2_000,
+                1_200,
+                "",
+                results -> combine(
+                        median(results, points, Systems.KAGAMI, BucketPointsRow.PUTS),
+                        median(results, BucketChunksRow.NAME, Systems.KAGAMI, BucketChunksRow.PUTS),
+                        Double::sum)));
+        String steady = BucketSteadyRow.NAME;
+        all.add(plain(steady + " CPU against no bucket", Side.AT_MOST, 1.2, 1.05, "x", steady, BucketSteadyRow.RATIO));
     }
 
     private static void brokers(List<Target> all) {

@@ -35,9 +35,20 @@ record Trio(List<Integer> ports, List<Long> pids, Step stop) implements AutoClos
         Trio cluster =
                 switch (system) {
                     case Systems.KAFKA -> kafka(lab, kafkaHeap);
-                    case Systems.BASELINE -> kagami(lab, lab.options().baseline(), system);
-                    default -> kagami(lab, Checkout.distribution(), system);
+                    case Systems.BASELINE -> kagami(lab, lab.options().baseline(), system, Map.of());
+                    default -> kagami(lab, Checkout.distribution(), system, Map.of());
                 };
+        return awaitActive(cluster);
+    }
+
+    /** Kagami with a bucket's settings. It can run beside the cluster of {@link #start}. */
+    static Trio withBucket(Lab lab, Map<String, String> settings, Map<String, String> overrides) throws IOException {
+        Map<String, String> config = new HashMap<>(settings);
+        config.putAll(overrides);
+        return awaitActive(kagami(lab, Checkout.distribution(), "bucket", config));
+    }
+
+    private static Trio awaitActive(Trio cluster) throws IOException {
         try (Admin admin = cluster.admin()) {
             Wait.until(
                     "three brokers are active",
@@ -65,7 +76,8 @@ record Trio(List<Integer> ports, List<Long> pids, Step stop) implements AutoClos
         });
     }
 
-    private static Trio kagami(Lab lab, Path distribution, String system) throws IOException {
+    private static Trio kagami(Lab lab, Path distribution, String system, Map<String, String> extra)
+            throws IOException {
         List<String> controllers = IntStream.range(0, NODES)
                 .mapToObj(i -> "127.0.0.1:" + Ports.free())
                 .toList();
@@ -74,25 +86,20 @@ record Trio(List<Integer> ports, List<Long> pids, Step stop) implements AutoClos
                 .collect(Collectors.joining(","));
         List<KagamiServer> nodes = new ArrayList<>();
         for (int id = 1; id <= NODES; id++) {
+            Map<String, String> config = new HashMap<>(extra);
+            config.put("node.id", Integer.toString(id));
+            config.put("listeners", "CONTROLLER://" + controllers.get(id - 1));
+            config.put("controller.listener.names", "CONTROLLER");
+            config.put("controller.quorum.voters", voters);
+            config.put("default.replication.factor", Integer.toString(NODES));
+            config.put("min.insync.replicas", "2");
             nodes.add(KagamiServer.spawned(
                     distribution,
                     lab.dir(system + "-node-" + id),
                     lab.options(),
                     system + "-node-" + id,
                     lab.options().heap(),
-                    Map.of(
-                            "node.id",
-                            Integer.toString(id),
-                            "listeners",
-                            "CONTROLLER://" + controllers.get(id - 1),
-                            "controller.listener.names",
-                            "CONTROLLER",
-                            "controller.quorum.voters",
-                            voters,
-                            "default.replication.factor",
-                            Integer.toString(NODES),
-                            "min.insync.replicas",
-                            "2")));
+                    config));
         }
         for (KagamiServer node : nodes) {
             node.awaitServing();

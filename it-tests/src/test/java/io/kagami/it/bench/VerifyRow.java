@@ -2,13 +2,11 @@ package io.kagami.it.bench;
 
 import io.kagami.it.support.Checkout;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /** How fast {@code kagami mirrors --verify} compares a topic, against the catch-up that has just copied it. The time includes the start of the CLI. */
 record VerifyRow() implements Row {
@@ -67,30 +65,12 @@ record VerifyRow() implements Row {
     }
 
     /** Returns the peak memory of the CLI. */
-    private static double verify(KagamiServer server, Path log) throws IOException, InterruptedException {
-        Process cli = new ProcessBuilder(
-                        Checkout.distribution().resolve("bin/kagami").toString(),
-                        "mirrors",
-                        "--verify",
-                        "--mirror",
-                        "bench",
-                        "--bootstrap-server",
-                        server.bootstrap())
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile())
-                .start();
-        double peakMiB = 0;
-        try {
-            long deadline = System.nanoTime() + PATIENCE.toNanos();
-            while (!cli.waitFor(50, TimeUnit.MILLISECONDS) && System.nanoTime() - deadline < 0) {
-                peakMiB = Math.max(peakMiB, ProcessUse.peakMiBIfRunning(cli.pid()));
-            }
-            if (cli.isAlive() || cli.exitValue() != 0) {
-                throw new IllegalStateException("the verification failed or did not end: " + Files.readString(log));
-            }
-            return peakMiB;
-        } finally {
-            cli.destroyForcibly();
+    private static double verify(KagamiServer server, Path log) throws IOException {
+        String program = Checkout.distribution().resolve("bin/kagami").toString();
+        List<String> command =
+                List.of(program, "mirrors", "--verify", "--mirror", "bench", "--bootstrap-server", server.bootstrap());
+        try (Child cli = Child.start("the verification", command, Map.of(), log)) {
+            return cli.awaitSuccess(PATIENCE);
         }
     }
 }
