@@ -6,7 +6,9 @@ import io.kagami.broker.bucket.format.Point;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.group.OffsetsTopic;
 import io.kagami.broker.group.core.record.GroupRecord;
+import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.ClusterState;
+import io.kagami.broker.metadata.core.Mirroring;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PointRecovery;
@@ -38,6 +40,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.ToLongBiFunction;
 import java.util.stream.IntStream;
 
 /** Writes the logs of a point into the directories of a new node, and makes their transactions, groups and cuts fit what has arrived. */
@@ -115,7 +118,29 @@ final class LogRecovery implements AutoCloseable {
         return List.of(
                 new PointRecovery.Lost("the backup was behind at the point", behind),
                 new PointRecovery.Lost("objects in the bucket were missing or damaged", damaged),
+                new PointRecovery.Lost(
+                        "the original's own log was damaged",
+                        inHeads((before, head) ->
+                                head.facts().lost().any() ? head.facts().lost().first() : -1)),
+                new PointRecovery.Lost(
+                        "handed-over records had not been copied back at the point",
+                        inHeads((before, head) -> before.copiesBack()
+                                        && head.endOffset() < before.copyBack().endOffset()
+                                ? head.endOffset()
+                                : -1)),
                 transactions.unproven());
+    }
+
+    /** @param firstMissing returns -1 if the original's log lacked nothing */
+    private Map<PartitionId, Long> inHeads(ToLongBiFunction<Mirroring, BucketHead> firstMissing) {
+        Map<PartitionId, Long> found = new TreeMap<>();
+        logs.keySet()
+                .forEach(id -> found.put(
+                        id,
+                        firstMissing.applyAsLong(
+                                state.partition(id).orElseThrow().mirroring(), point.head(id))));
+        found.values().removeIf(offset -> offset < 0);
+        return found;
     }
 
     private void readTransactions() throws IOException {

@@ -27,7 +27,7 @@ record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery m
         print(chosen.size() + " of " + all + " topics, " + Progress.size(bytes) + ": " + Texts.some(chosen));
         note("These secrets must be set again", missingSecrets);
         note(
-                "These topics were being copied again, so an earlier point may have more of them",
+                "These topics were being copied again, so their failover needs --force, and an earlier point may have more",
                 topics(topic -> topic.role().refill() != TopicRole.Refill.NONE));
         note("The failover of these topics finishes when the node starts", topics(TopicImage::stopping));
         note("These topics are no longer pushed, and their target may be ahead", topics(topic -> topic.role()

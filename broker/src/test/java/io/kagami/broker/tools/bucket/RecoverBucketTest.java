@@ -10,6 +10,7 @@ import io.kagami.broker.bucket.format.Point;
 import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.MemoryStore;
+import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.group.OffsetsTopic;
 import io.kagami.broker.group.core.record.GroupRecord;
 import io.kagami.broker.group.core.record.GroupRecords;
@@ -79,6 +80,7 @@ class RecoverBucketTest {
 
     private final FaultyStore store = new FaultyStore();
     private final ByteArrayOutputStream output = new ByteArrayOutputStream();
+    private ObjectStore current = store;
     private HandmadeBackup backup;
     private PartitionId orders;
     private Path data;
@@ -132,7 +134,7 @@ class RecoverBucketTest {
         String[] args = Stream.concat(
                         Stream.of("recover", "--config", dir.resolve("config").toString()), Stream.of(options))
                 .toArray(String[]::new);
-        assertThat(BucketCommand.run(args, out, out, (config, versions) -> store))
+        assertThat(BucketCommand.run(args, out, out, (config, versions) -> versions ? store : current))
                 .as(output::toString)
                 .isEqualTo(exitCode);
     }
@@ -480,6 +482,16 @@ class RecoverBucketTest {
         String clusterId = metadata().clusterId();
         run(StorageTool.FAILED);
         assertThat(metadata().clusterId()).isEqualTo(clusterId).isNotEqualTo("original");
+    }
+
+    @Test
+    void theVersionsOfAnEmptiedBucketAreRead() throws IOException {
+        backup.append(orders, batch(3, 1));
+        backup.point();
+        current = new MemoryStore();
+        assertRefusedUntouched();
+        recover("--versions");
+        assertThat(offsets("orders")).isEqualTo(range(0, 3));
     }
 
     @Test
