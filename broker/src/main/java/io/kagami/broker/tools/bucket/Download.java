@@ -93,7 +93,7 @@ final class Download implements AutoCloseable {
         this.substitutes = new Substitutes(new Points(store), reader, point);
     }
 
-    /** Reads the index pages and the directories of the packs, and returns the size of each log that has batches. */
+    /** Reads the index pages and the directories of the packs, and returns the size of each log. */
     Map<PartitionId, Long> plan(List<PartitionId> partitions) throws IOException {
         for (CompletableFuture<List<Step<List<Part>>>> chunks :
                 partitions.stream().map(id -> async(() -> chunksOf(id))).toList()) {

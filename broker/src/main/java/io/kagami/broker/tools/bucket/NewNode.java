@@ -4,6 +4,8 @@ import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.config.BrokerKey;
 import io.kagami.broker.metadata.ClusterReader;
 import io.kagami.broker.partition.replication.StampFile;
+import io.kagami.log.DirectoryNames;
+import io.kagami.log.OffsetTable;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskSpace.Measurement;
 import io.kagami.log.disk.SpaceFloor;
@@ -24,6 +26,7 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -33,6 +36,7 @@ import java.util.stream.Stream;
  */
 final class NewNode implements AutoCloseable {
     private static final int JOURNAL_BYTES_MAX = 1 << 20;
+    private static final Pattern STATE_FILE = Pattern.compile("(.*-checkpoint.*|.*\\.raft|meta\\.properties)(\\.\\w+)*");
 
     /** For the files of an empty log. Indexes add one percent of the batches. */
     private static final long LOG_OVERHEAD_BYTES = 32 << 10;
@@ -149,14 +153,19 @@ final class NewNode implements AutoCloseable {
                                 Long.parseLong(BrokerKey.MIN_FREE_BYTES.valueIn(config)), space.capacityBytes());
     }
 
-    /** Children precede their directories. */
+    /** The state that an earlier attempt has written, with children before their directories. Files that the operator has added since stay. */
     private List<Path> leftovers(Path directory) throws IOException {
         List<Path> all = new ArrayList<>();
         for (Path child : contents(directory)) {
-            if (Files.isDirectory(child, LinkOption.NOFOLLOW_LINKS)) {
-                all.addAll(leftovers(child));
+            String name = child.getFileName().toString();
+            if (Files.isDirectory(child, LinkOption.NOFOLLOW_LINKS)
+                    && DirectoryNames.parse(name).isPresent()) {
+                all.addAll(disk.list(child));
+                all.add(child);
+            } else if (name.equals(OffsetTable.CLEAN_MARK)
+                    || STATE_FILE.matcher(name).matches()) {
+                all.add(child);
             }
-            all.add(child);
         }
         return all;
     }

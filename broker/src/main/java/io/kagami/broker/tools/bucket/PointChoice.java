@@ -56,6 +56,9 @@ record PointChoice(Point point, Optional<PointKey> lastComplete) {
                         + Times.duration(Math.max(0, (timed ? time.getAsLong() : nowMs) - key.timeMs()))
                         + (timed ? " before the requested " + Times.format(time.getAsLong()) : " ago") + "\n  "
                         + Printable.of(key.path()));
+        if (timed && time.getAsLong() - key.timeMs() > FALLBACK_MS) {
+            session.err().println("Warning: the bucket has no usable point between those two times.");
+        }
         return choice;
     }
 

@@ -19,6 +19,7 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.security.SecurityFault;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -63,8 +64,9 @@ final class RecoverBucket implements BucketCommand.Subcommand {
         Isolation.requireStandalone(config);
         try (NewNode node = new NewNode(config, session.disk())) {
             node.requireEmpty();
-            PointChoice choice =
-                    PointChoice.of(session, at, point -> selection.behind(point).isEmpty());
+            PointChoice choice = PointChoice.of(session, at, point -> selection
+                    .behind(point, readable(point))
+                    .isEmpty());
             recover(session, config, node, choice, selection);
         } catch (SecurityFault e) {
             throw new CommandRefused(e.getMessage());
@@ -76,6 +78,7 @@ final class RecoverBucket implements BucketCommand.Subcommand {
             BucketSession session, BrokerConfig config, NewNode node, PointChoice choice, TopicChoice selection)
             throws IOException {
         Point point = choice.point();
+        Set<PartitionId> behind = selection.behind(point, readable(point));
         PointState opened = open(point, config);
         ClusterState state = opened.state();
         Isolation.requireApart(config, state, session.points().clusters());
@@ -83,7 +86,7 @@ final class RecoverBucket implements BucketCommand.Subcommand {
                 config.clusterId(), () -> Platform.current().randomUuid().toString());
         PointRecovery metadata =
                 new PointRecovery(state, point.key().timeMs(), selection.topics(state), clusterId, !takeOver);
-        Set<PartitionId> behind = selection.behind(point);
+
         requireComplete(choice, state, behind);
         RecoverReport report = new RecoverReport(session, config, metadata);
         try (LogRecovery logs = new LogRecovery(session, point, metadata, behind, acceptLoss)) {
@@ -119,7 +122,7 @@ final class RecoverBucket implements BucketCommand.Subcommand {
         if (keyFile != null && !Files.isRegularFile(file)) {
             throw new CommandRefused(
                     "--key-file names no file. It takes the path of a copy of the original's mirror.secrets.key.file.");
-        } else if (keyFile != null && Files.exists(own) && Files.mismatch(file, own) >= 0) {
+        } else if (keyFile != null && Files.exists(own) && !keysIn(own).containsAll(keysIn(file))) {
             throw new CommandRefused("The new node's key file " + own
                     + " differs from --key-file. Set mirror.secrets.key.file to another path.");
         }
@@ -135,6 +138,25 @@ final class RecoverBucket implements BucketCommand.Subcommand {
                     + " and set them again.");
         }
         return opened;
+    }
+
+    private static List<String> keysIn(Path file) throws IOException {
+        return List.of(
+                Files.readString(file, StandardCharsets.ISO_8859_1).strip().split("\\s+"));
+    }
+
+    /** A later release may have stored records that this one would misread. */
+    private static ClusterState readable(Point point) {
+        String remedy = "Recover it with the release that the original ran.";
+        try {
+            ClusterState state = PointState.withoutSecrets(point);
+            if (state.brokers().metadataVersion() > Registration.VERSION) {
+                throw new CommandRefused("A later release has stored the point. " + remedy);
+            }
+            return state;
+        } catch (IllegalStateException e) {
+            throw new CommandRefused("The point cannot be decoded (" + e.getMessage() + "). " + remedy);
+        }
     }
 
     private void requireComplete(PointChoice choice, ClusterState state, Set<PartitionId> behind) {

@@ -25,7 +25,7 @@ record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery m
                 .filter(name -> !OwnTopics.contains(name))
                 .count();
         print(chosen.size() + " of " + all + " topics, " + Progress.size(bytes) + ": " + Texts.some(chosen));
-        note("These secrets must be set again", missingSecrets);
+        missingSecrets.forEach(secret -> print("Note: Set again: " + secret));
         note(
                 "These topics were being copied again, so their failover needs --force, and an earlier point may have more",
                 topics(topic -> topic.role().refill() != TopicRole.Refill.NONE));
@@ -60,10 +60,11 @@ record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery m
                 .forEach(lost -> print("Warning: " + lost.cause() + ", as the ledger records: "
                         + Texts.named(lost.fromOffsets().keySet(), id -> LogRecovery.nameOf(metadata.point(), id)
                                 .toString())));
-        print("Recovered as the cluster " + metadata.clusterId() + ", with one replica of each partition. "
-                + (metadata.frozen()
-                        ? "It is frozen: it mirrors, deletes and uploads nothing."
-                        : "Mirroring and retention resume when it starts."));
+        print(
+                "Recovered as the cluster " + metadata.clusterId() + ", with one replica of each partition. "
+                        + (metadata.frozen()
+                                ? "It is frozen: it mirrors, deletes and uploads nothing."
+                                : "Mirroring and retention resume when it starts, with the topic defaults of its server file."));
         // An override may be a secret.
         print(session.options().overrides.isEmpty() ? "Start it:" : "Start it, adding the same --override options:");
         print("  kagami server --config " + CommandText.quoted(session.options().config));
@@ -107,7 +108,7 @@ record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery m
 
     private void note(String sentence, List<String> names) {
         if (!names.isEmpty()) {
-            print("Note: " + sentence + ": " + Texts.some(names));
+            print("Note: " + sentence + ": " + Texts.named(names, name -> name));
         }
     }
 

@@ -1,7 +1,6 @@
 package io.kagami.broker.tools.bucket;
 
 import io.kagami.broker.bucket.format.Point;
-import io.kagami.broker.bucket.format.PointState;
 import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.PartitionId;
@@ -64,13 +63,11 @@ final class TopicChoice {
     }
 
     /** The needed partitions that are behind. */
-    Set<PartitionId> behind(Point point) {
+    Set<PartitionId> behind(Point point, ClusterState state) {
         Set<PartitionId> behind = new TreeSet<>(point.behind().keySet());
-        if (!behind.isEmpty()) {
-            ClusterState state = PointState.withoutSecrets(point);
-            behind.removeIf(id -> state.partition(id).isEmpty()
-                    || !includes(state.topic(id.topicId()).orElseThrow()));
-        }
+
+        behind.removeIf(id -> state.partition(id).isEmpty()
+                || !includes(state.topic(id.topicId()).orElseThrow()));
         return behind;
     }
 }

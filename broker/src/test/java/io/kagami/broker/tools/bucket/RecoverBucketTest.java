@@ -373,7 +373,9 @@ class RecoverBucketTest {
         assertThat(new Points(store).pins()).isEmpty();
         assertThatThrownBy(() -> MetadataDirectory.prepare(BrokerConfig.load(dir.resolve("config"), List.of())))
                 .isInstanceOf(StoreFault.class);
+        Path added = Files.createFile(data.resolve("notes"));
         recover("--accept-loss");
+        assertThat(added).exists();
         assertThat(offsets("orders")).containsExactly(0L, 1L, 4L);
         assertThat(lost()).containsExactly("orders@3");
     }
@@ -521,6 +523,10 @@ class RecoverBucketTest {
         recover("--key-file", dir.resolve("key").toString());
         assertThat(metadata().security().credentials()).containsOnlyKeys("alice");
         assertThat(data.resolve("cluster_metadata/mirror-secrets.key")).hasSameTextualContentAs(dir.resolve("key"));
+        Files.writeString(
+                dir.resolve("key"), Files.readString(dir.resolve("key")).strip());
+        newNode("mirror.secrets.key.file=" + data.resolve("cluster_metadata/mirror-secrets.key"));
+        recover("--key-file", dir.resolve("key").toString());
     }
 
     @Test

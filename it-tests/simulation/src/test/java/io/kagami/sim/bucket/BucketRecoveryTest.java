@@ -19,6 +19,7 @@ import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.fault.Faults;
+import io.kagami.sim.mirror.Applications;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.mirror.TargetWorld;
@@ -118,10 +119,13 @@ class BucketRecoveryTest {
     }
 
     private static int count(Recovered copy, String topic) {
+        return count(copy.applications, topic);
+    }
+
+    private static int count(Applications clients, String topic) {
         TopicPartition partition = new TopicPartition(topic, 0);
-        Records records = copy.applications.records;
-        return copy.applications
-                .retry(() -> records.consume(
+        Records records = clients.records;
+        return clients.retry(() -> records.consume(
                         partition, 0, records.offset(partition, Records.LATEST, IsolationLevel.READ_UNCOMMITTED)))
                 .size();
     }
@@ -201,12 +205,8 @@ class BucketRecoveryTest {
             ok(mirror.operator.drain("all", 60_000));
             mirror.applications.produce("logs", 0);
             ok(mirror.operator.push("logs"));
-            world.onImage(image -> {
-                if (image.topics().get("logs").mirrored()
-                        && image.topics().get("logs").partition(0).mirroring().copiesBack()) {
-                    mirror.source.log("logs", 0).delayMs = Integer.MAX_VALUE;
-                }
-            });
+
+            mirror.source.log("logs", 0).delayMs = 200;
             var unused = mirror.operator.async(() -> mirror.operator.handOver("logs", 120_000));
             await(
                     "the truncation",
@@ -281,17 +281,18 @@ class BucketRecoveryTest {
             await("full ISRs", () -> topics.get()
                     .flatMap(topic -> topic.partitionImages().stream())
                     .allMatch(partition -> partition.isr().size() == 3));
-            copy.applications.client.backOff();
+
             copy.applications.produce("own", 0);
             copy.node.kill();
             world.sleep(20_000);
 
             mirror.source.log("orders", 0).appendBatch(5, 8);
-            await("mirroring", () -> count(copy, "orders") == 15);
-            copy.applications.produce("own", 0);
-            assertThat(Stream.of("own", "debits", "logs").map(topic -> count(copy, topic)))
-                    .containsExactly(4, 11, 10);
-            assertThat(copy.applications.committed("bank", "orders", 0)).isEqualTo(1);
+            world.sleep(10_000);
+            Applications clients = new Applications(world, List.of(added.get(0).address(Node.PORT)));
+            clients.produce("own", 0);
+            assertThat(Stream.of("own", "orders", "debits", "logs").map(topic -> count(clients, topic)))
+                    .containsExactly(4, 15, 11, 10);
+            assertThat(clients.committed("bank", "orders", 0)).isEqualTo(1);
             ClusterImage image = added.get(0).cluster().image();
             await("a point of the new cluster", () -> bucket.points().stream()
                     .anyMatch(key -> key.complete() && key.round() > image.index()));
