@@ -3,6 +3,7 @@ package io.kagami.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;
@@ -19,7 +20,10 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import org.apache.kafka.common.message.AlterClientQuotasResponseData;
@@ -583,6 +587,40 @@ class BrokerTest {
                 .contains("kagami_partitions{mode=\"writable\"} 3.0")
                 .contains("kagami_requests_seconds_count{api=\"CreateTopics\"} 1")
                 .contains("jvm_memory_used_bytes");
+    }
+
+    @Test
+    void aClusterWithoutMirrorsReportsItsBackup() throws Exception {
+        create(TOPIC, 1);
+        assertThat(get("/metrics").body()).doesNotContain("kagami_backup");
+        Path bucket = dir.resolve("bucket");
+        broker.close();
+        broker = Broker.start(
+                config("bucket.url=file:" + bucket, "bucket.interval.ms=200"),
+                InstantSource.system(),
+                (what, failure) -> fatal.set(what));
+
+        awaitRound(progress -> progress.misses() > 0);
+        assertThat(get("/metrics").body())
+                .contains("kagami_backup_age_seconds ", "kagami_backup_problem{code=\"BUCKET_UNAVAILABLE\"} 1");
+        assertThat(get("/health/ready").statusCode()).isEqualTo(200);
+        assertThat(get("/health/ready").body()).contains(bucket.toString());
+
+        Files.createDirectory(bucket);
+        awaitRound(progress -> progress.completeMs() > 0);
+        assertThat(get("/metrics").body()).doesNotContain("code=\"BUCKET_");
+        assertThat(get("/").body())
+                .contains(">Current<", broker.cluster().image().bucket().prefix());
+    }
+
+    private void awaitRound(Predicate<BucketState.Progress> condition) throws Exception {
+        CompletableFuture<Void> reached = new CompletableFuture<>();
+        broker.cluster().listen((before, after) -> {
+            if (condition.test(after.bucket().progress())) {
+                reached.complete(null);
+            }
+        });
+        reached.get(30, TimeUnit.SECONDS);
     }
 
     private HttpResponse<String> get(String path) throws Exception {

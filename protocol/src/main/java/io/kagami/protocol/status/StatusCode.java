@@ -635,7 +635,7 @@ public enum StatusCode {
     BACKUP_PIN_DAMAGED("the pin {pin} needs the object {key}, which is missing or damaged", Remedy.VERIFY_BACKUP),
     BACKUP_MOVED("the backup has begun anew, because bucket.url has changed from {url}", Remedy.REVIEW_OLD_BACKUP),
     BACKUP_EMPTIED(
-            "the backup has begun anew, because all points under the prefix {prefix} have disappeared",
+            "the backup has begun anew, because its last point under the prefix {prefix} has disappeared",
             Remedy.PROTECT_BUCKET),
     BACKUP_FORKED(
             "the backup has begun anew, because {point} comes from a copy of this cluster, or its disks were rolled back",

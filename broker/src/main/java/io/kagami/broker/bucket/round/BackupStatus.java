@@ -26,7 +26,7 @@ public record BackupStatus(long ageMs, long intervalMs, Notice summary, List<Nod
     /** A point is old after two intervals and this time, which covers an election and a slow round. */
     private static final long GRACE_MS = 60_000;
 
-    /** After a round that has failed for one of these causes, even a recent point may be gone. */
+    /** With one of these causes, even a recent point may be out of reach. */
     private static final List<StatusCode> GONE =
             List.of(StatusCode.BACKUP_DIRECTORY_EMPTY, StatusCode.BUCKET_MISCONFIGURED, StatusCode.BUCKET_DENIED);
 

@@ -26,19 +26,14 @@ record Ownership(Optional<String> newest, Optional<Notice> lost) {
         if (points.isEmpty() && from > 0) {
             points = list(store, bucket, 0);
         }
-        if (points.isEmpty()) {
-            return new Ownership(
-                    Optional.empty(),
-                    bucket.progress().storedRound() == 0
-                            ? Optional.empty()
-                            : Optional.of(StatusCode.BACKUP_EMPTIED.of(bucket.prefix())));
+        Optional<PointKey> last = points.stream().reduce((earlier, later) -> later);
+        Optional<Notice> lost = last.filter(point -> isForeign(point, bucket))
+                .map(point -> StatusCode.BACKUP_FORKED.of(point.path()).with("prefix", bucket.prefix()));
+        // Whatever has removed the last point may have removed its packs too.
+        if (last.map(PointKey::round).orElse(0L) < bucket.progress().storedRound()) {
+            lost = lost.or(() -> Optional.of(StatusCode.BACKUP_EMPTIED.of(bucket.prefix())));
         }
-        PointKey last = points.get(points.size() - 1);
-        return new Ownership(
-                Optional.of(last.path()),
-                isForeign(last, bucket)
-                        ? Optional.of(StatusCode.BACKUP_FORKED.of(last.path()).with("prefix", bucket.prefix()))
-                        : Optional.empty());
+        return new Ownership(last.map(PointKey::path), lost);
     }
 
     /** Ends with the first foreign point. */

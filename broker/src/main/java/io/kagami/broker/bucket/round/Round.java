@@ -96,6 +96,9 @@ final class Round {
                 }
             } catch (Failed e) {
                 end(BucketState.Outcome.FAILED, List.of(e.notice.with(Notice.NODE, cluster.nodeId())));
+            } catch (RuntimeException e) {
+                end(BucketState.Outcome.FAILED, List.of(BucketAccess.causeOf(e).with(Notice.NODE, cluster.nodeId())));
+                throw e;
             }
         } catch (Failed e) {
             LOG.debug("The metadata has not recorded a backup round, which is repeated: {}", e.getMessage());

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs a round whenever it is this broker's turn. It has no thread unless the broker or its cluster has a bucket. Thread-safe. */
+/** Runs a round whenever it is this broker's turn. It is idle unless the broker or its cluster has a bucket. Thread-safe. */
 public final class RoundLoop implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RoundLoop.class);
 
@@ -24,7 +24,7 @@ public final class RoundLoop implements AutoCloseable {
     private final BucketAccess access;
     private final InstantSource clock;
     private final Turns turns;
-    private final Optional<ScheduledExecutorService> loop;
+    private final ScheduledExecutorService loop = Platform.current().newLoop("bucket-rounds");
     private final Consumer<String> onOwned;
     /** When this broker learned of the last complete point, so that a wrong wall clock cannot keep that point young. */
     private volatile long completeSeenMs = nowMs();
@@ -46,9 +46,10 @@ public final class RoundLoop implements AutoCloseable {
                 completeSeenMs = nowMs();
             }
         });
-        loop = hasBucket(cluster.image()) ? Optional.of(Platform.current().newLoop("bucket-rounds")) : Optional.empty();
         long tickMs = Math.min(TICK_MS_MAX, intervalMs / 4);
-        loop.ifPresent(thread -> thread.scheduleWithFixedDelay(this::tick, tickMs, tickMs, TimeUnit.MILLISECONDS));
+        if (hasBucket(cluster.image())) {
+            loop.scheduleWithFixedDelay(this::tick, tickMs, tickMs, TimeUnit.MILLISECONDS);
+        }
     }
 
     private boolean hasBucket(ClusterImage image) {
@@ -83,6 +84,6 @@ public final class RoundLoop implements AutoCloseable {
 
     @Override
     public void close() {
-        loop.ifPresent(ScheduledExecutorService::shutdownNow);
+        loop.shutdownNow();
     }
 }

@@ -10,10 +10,10 @@ import java.util.List;
  * only avoids wasted rounds: the metadata fences concurrent coordinators.
  */
 final class Turns {
-    static final long RETRY_MS = 1_000;
-    static final long TURN_MS = 3_000;
+    private static final long RETRY_MS = 1_000;
+    private static final long TURN_MS = 3_000;
     /** A round that takes longer has a hung coordinator. */
-    static final long ROUND_MS_MAX = 150_000;
+    private static final long ROUND_MS_MAX = 150_000;
 
     private final int self;
     private final long intervalMs;
@@ -36,7 +36,9 @@ final class Turns {
                     + switch (progress.outcome()) {
                         case RUNNING -> ROUND_MS_MAX;
                         case COMPLETE -> intervalMs - Math.min(intervalMs, Math.max(0, wallMs - progress.completeMs()));
-                        case PARTIAL, FAILED -> Math.min(intervalMs, (RETRY_MS / 2) << Math.min(progress.misses(), 6));
+                        // A backlog can end at any moment, so these retries slow down only gradually.
+                        case PARTIAL -> Math.min(intervalMs, RETRY_MS / 2 * (progress.misses() + 1));
+                        case FAILED -> Math.min(intervalMs, (RETRY_MS / 2) << Math.min(progress.misses(), 6));
                     };
         }
         boolean retry =

@@ -19,6 +19,7 @@ import io.kagami.mirror.ports.LocalPushes.StageChange;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.BeforeEach;
@@ -114,6 +115,22 @@ class PushRulesTest {
 
         cluster.apply(to(Stage.OFF, TERM));
         assertThat(changes).allMatch(change -> cluster.apply(change).isEmpty());
+    }
+
+    @Test
+    void aHandoverLowersTheHeadInTheBucket() {
+        cluster.apply(new BucketRecord.TargetSet(0, new BucketState.Target("file:/b", "p", 1, List.of())));
+        long round = cluster.state().index();
+        BucketHead head = new BucketHead(0, 1, 0, 90, ChunkList.EMPTY, Optional.empty(), 0, BucketHead.Facts.NONE);
+        cluster.apply(new BucketRecord.HeadsCommitted(
+                round,
+                List.of(new HeadUpdate(
+                        TestCluster.PARTITION, cluster.partition().leaderEpoch(), head, round))));
+        cluster.apply(to(Stage.HANDED_OVER, TERM));
+        cluster.apply(new PushRecord.Finished(ID, topic().push().index(), List.of(new KeptPrefix(40, 2))));
+
+        assertThat(cluster.state().bucket().head(TestCluster.PARTITION).endOffset())
+                .isEqualTo(40);
     }
 
     @Test

@@ -34,6 +34,7 @@ import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
@@ -250,7 +251,15 @@ class RecordBytesTest {
     private static void bucket() {
         add(new BucketRecord.RoundBegun(1, 2));
         add(new BucketRecord.TargetSet(1, new BucketState.Target("u", "p", 2, List.of(NOTICE))));
-        add(new BucketRecord.HeadsCommitted(1, List.of()));
+        ObjectRef object = new ObjectRef(new ObjectKey("p", 2, 3), 4, 5);
+        ChunkList chunks = new ChunkList(
+                List.of(new ChunkList.Page(List.of(object.key()), 6, 7, 8, 9)), List.of(new ChunkRef(object, 7, 8, 9)));
+        BucketHead.Facts facts = new BucketHead.Facts(
+                1, 2, 3, new LastBatch(4, 5, 6), OffsetRanges.of(7, 8), new BucketHead.Surplus(9, 10));
+        add(new BucketRecord.HeadsCommitted(
+                1,
+                List.of(new HeadUpdate(
+                        PARTITION, 2, new BucketHead(3, 4, 6, 10, chunks, Optional.of(object), 11, facts), 12))));
         add(new BucketRecord.PointClaimed(1, 2, 3));
         add(new BucketRecord.RoundEnded(1, BucketState.Outcome.PARTIAL, 2, List.of(NOTICE)));
     }

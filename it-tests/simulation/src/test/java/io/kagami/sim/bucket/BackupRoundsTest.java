@@ -224,6 +224,34 @@ class BackupRoundsTest {
         });
     }
 
+    @Test
+    void aDirectoryThatIsRestoredFromAnOlderCopyIsNotContinued() {
+        simulate(() -> {
+            List<String> older = bucket.keys();
+            produce();
+            awaitPoint();
+            bucket.objects.keySet().retainAll(older);
+            assertBegunAnew(state().prefix(), StatusCode.BACKUP_EMPTIED);
+        });
+    }
+
+    @Test
+    void aCoordinatorThatIsIsolatedDuringItsRoundIsReplaced() {
+        simulate(() -> {
+            Node victim = coordinator();
+            String prefix = state().prefix();
+            bucket.faults =
+                    call -> call.machine().equals(victim.machine()) ? SimBucket.Result.SLOW : SimBucket.Result.SUCCESS;
+            mirror.await("a round", () -> state().progress().outcome() == BucketState.Outcome.RUNNING);
+            long completeMs = state().progress().completeMs();
+            Runnable heal = world.isolate(victim.machine());
+            mirror.await("the next point", 30_000, () -> state().progress().completeMs() > completeMs);
+            heal.run();
+            world.sleep(30_000);
+            assertThat(awaitPoint().prefix()).isEqualTo(prefix);
+        });
+    }
+
     /** A clone stores a point of an earlier round late, and a rolled-back cluster finds later ones. */
     @ParameterizedTest
     @ValueSource(longs = {-1, 1_000})
