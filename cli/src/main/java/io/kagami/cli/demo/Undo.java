@@ -73,6 +73,8 @@ record Undo(Demo.Plan plan, Wire kafka, Wire standby, String mirror, Screen scre
         }
 
         steps.begin("Reading " + TOPIC + " from Kafka");
+        // The failover has ended each log with a control record, which consumers do not see.
+        records.replaceAll((partition, old) -> new VisibleRecords(old.count(), old.endOffset() + 1, old.digest()));
         VisibleRecords.requireEqual(records, VisibleRecords.readAll(kafka, TOPICS));
         if (!committed(kafka).equals(offsets)) {
             throw new DemoFailed("Group " + GROUP + " has the offsets " + committed(kafka) + " instead of " + offsets);
