@@ -99,6 +99,11 @@ public final class HeapPlan {
                 REQUEST_BYTES_MIN, Math.min(BYTES_MAX, Runtime.getRuntime().maxMemory()) / 8);
     }
 
+    /** The most direct memory that uploads to a bucket take. It follows the heap, as a container's limit on direct memory does. */
+    public static long uploadBytesMax() {
+        return Runtime.getRuntime().maxMemory() / 8;
+    }
+
     /** The limit on stored ACLs, SCRAM users, quotas and configs. They are usually tiny, so no share is set aside for them. */
     public static long settingsBytesMax(long heapBytes) {
         return Math.max(SETTINGS_BYTES_MIN, heapBytes / 8);

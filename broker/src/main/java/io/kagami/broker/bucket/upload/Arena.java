@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 
 /** The reusable memory for one object's batches. It is outside the heap, and grows in a few steps, so a quiet node needs little. */
 final class Arena {
-    private static final int GROWTH = 8;
+    private static final int GROWTH = 16;
 
     private final int capacity;
     private ByteBuffer buffer = ByteBuffer.allocate(0);

@@ -54,7 +54,7 @@ final class ChunkUploads {
     /** Called periodically. It looks at a log's plan only if the log may have grown by a chunk. */
     void poll(Collection<LedLog> logs) {
         for (LedLog log : logs) {
-            if (log.copy != null && noteGrowth(log) && log.unreadBytes >= chunkBytes) {
+            if (log.copy != null && log.isCurrent() && noteGrowth(log) && log.unreadBytes >= chunkBytes) {
                 offer(log);
             }
         }

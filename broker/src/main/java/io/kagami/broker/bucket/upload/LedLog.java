@@ -46,7 +46,10 @@ final class LedLog {
 
     /** If this holds after a read, then the read has seen no truncation. */
     boolean isCurrent() {
-        return !dropped && source.leads() && source.term().equals(term);
+        return !dropped
+                && source.leads()
+                && source.fault().isEmpty()
+                && source.term().equals(term);
     }
 
     void plan(LogState state, long floor, long nowMs, long tailMs) {

@@ -38,6 +38,8 @@ import org.slf4j.LoggerFactory;
 /** One round on this broker, from its marks to the proposed heads. Used on the uploader's loop. */
 final class LocalRound {
     private static final Logger LOG = LoggerFactory.getLogger(LocalRound.class);
+    /** Ends the holds of a round whose coordinator has failed. */
+    private static final long HOLD_MS = 60_000;
     /** A round waits for so many chunks of each log that keeps up, and of all other logs together. */
     private static final int AWAITED_CHUNKS = 16;
     /** Above these fractions of a chunk, a range skips the packs, from which it would soon be uploaded again. */
@@ -65,6 +67,7 @@ final class LocalRound {
     private final Context context;
     private final BucketState bucket;
     private final long nowMs;
+    private final int packBytes;
     private final Packs packs;
     /** The logs without a result. */
     private final Map<LedLog, Mark> open = new LinkedHashMap<>();
@@ -79,12 +82,19 @@ final class LocalRound {
     private boolean uploading;
     private boolean late;
 
-    LocalRound(Context context, BucketState bucket, long nowMs) {
+    LocalRound(Context context, BucketState bucket, long nowMs, int packBytes) {
+        this.packBytes = packBytes;
         this.context = context;
         this.bucket = bucket;
         this.nowMs = nowMs;
-        this.packs = new Packs(context.reads, context.store, bucket, context.limits.objectBytes());
+        this.packs = new Packs(context.reads, context.store, bucket, packBytes);
         this.awaitableBytes = (long) AWAITED_CHUNKS * context.limits.objectBytes();
+    }
+
+    /** A pack that misses its round is wasted, so packs shrink until a slow link can carry one in time. */
+    int nextPackBytes() {
+        int full = context.limits.objectBytes();
+        return late ? Math.max(full / PACKED_BACKLOG_DIVISOR, packBytes / 2) : Math.min(full, 2 * packBytes);
     }
 
     /** Whether this is that round, and it has not reached its last step. */
@@ -109,7 +119,7 @@ final class LocalRound {
         }
         // In an outage or a backlog, the holds of successive rounds could otherwise keep records until the disk is
         // full.
-        long bound = source.hold(log.keepsUp ? needed : Long.MAX_VALUE, context.limits.roundMs());
+        long bound = source.hold(log.keepsUp ? needed : Long.MAX_VALUE, HOLD_MS);
         open.put(log, new Mark(state, Math.max(bound, Math.max(view.replacedTo(), log.compactedTo)), log.keepsUp));
         log.keepsUp = false;
         log.readFailure = null;

@@ -6,6 +6,7 @@ import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.node.HeapPlan;
 import io.kagami.broker.partition.BackupSource;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -35,27 +36,24 @@ public final class Uploader implements UploadCalls, AutoCloseable {
     private static final int PACK_LANES = 2;
     private static final int PAGE_LANES = 4;
     /** More than the lanes, because each hung disk keeps two. */
-    private static final int WORKERS = 24;
+    private static final int WORKERS = 16;
 
     /**
      * @param objectBytes the size of a full chunk or pack, and of the memory of each lane for them
      * @param tailMs how long a tail stays in packs at most
-     * @param roundMs how long the holds and the background uploads last without a further round
+     * @param roundMs how long the background uploads last without a further round
      * @param hungMs a disk counts as hung while one read has taken this long
      */
     record Limits(int objectBytes, long tailMs, long roundMs, long pollMs, long hungMs) {
         private static final int OBJECT_BYTES_MAX = 16 << 20;
-        /** Direct memory is usually limited in proportion to the heap. All lanes together take an eighth of the heap's size at most. */
-        private static final int HEAP_PER_OBJECT = 8 * (CHUNK_LANES + PACK_LANES);
-
         private static final int TAIL_INTERVALS = 150;
         private static final long ROUND_GRACE_MS = 120_000;
         private static final long POLL_MS = 1_000;
         private static final long HUNG_MS = 10_000;
 
-        static Limits of(BucketConfig config, long heapBytes) {
+        static Limits of(BucketConfig config, long memoryBytes) {
             return new Limits(
-                    (int) Math.min(OBJECT_BYTES_MAX, heapBytes / HEAP_PER_OBJECT),
+                    (int) Math.min(OBJECT_BYTES_MAX, memoryBytes / (CHUNK_LANES + PACK_LANES)),
                     Math.min(TAIL_INTERVALS * config.intervalMs(), config.historyMs() / 2),
                     config.intervalMs() + ROUND_GRACE_MS,
                     POLL_MS,
@@ -91,7 +89,7 @@ public final class Uploader implements UploadCalls, AutoCloseable {
                 new ChunkUploads(
                         new Lanes(CHUNK_LANES, limits, this::post, workers), store, reader, limits.objectBytes()),
                 limits);
-        this.current = new LocalRound(context, BucketState.NONE, 0);
+        this.current = new LocalRound(context, BucketState.NONE, 0, limits.objectBytes);
         loop.scheduleWithFixedDelay(logged(this::poll), limits.pollMs, limits.pollMs, TimeUnit.MILLISECONDS);
     }
 
@@ -103,7 +101,7 @@ public final class Uploader implements UploadCalls, AutoCloseable {
                 () -> published.get().bucket(),
                 store,
                 Platform.current().wallClock(),
-                Limits.of(config, Runtime.getRuntime().maxMemory()));
+                Limits.of(config, HeapPlan.uploadBytesMax()));
     }
 
     private void poll() {
@@ -119,7 +117,7 @@ public final class Uploader implements UploadCalls, AutoCloseable {
             require(bucket.round() == round, round);
             endRound();
             follow(bucket);
-            current = new LocalRound(context, bucket, clock.millis());
+            current = new LocalRound(context, bucket, clock.millis(), current.nextPackBytes());
             context.chunks().onRound(bucket, context.limits().roundMs);
             logs.values().forEach(current::markStart);
             poll();

@@ -19,6 +19,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.compress.Compression;
@@ -43,7 +44,7 @@ class UploaderTest {
 
     @BeforeEach
     void open() {
-        site = new UploadSite(root, 2_000);
+        site = new UploadSite(root, 60_000);
         log = site.newLog("t");
         site.round();
     }
@@ -257,12 +258,16 @@ class UploaderTest {
 
     @Test
     void aHungDiskDelaysNoOther() throws IOException {
+        site.close();
+        site = new UploadSite(root.resolve("impatient"), 200);
+        log = site.newLog("t");
         TestLog other = site.newLog("other");
         other.disk = "another disk";
         log.beforeRead = gate::join;
         for (int batches : List.of(1, 300, 1)) {
             log.append(batches, "x");
             other.append(batches, "x");
+            until(() -> site.round().reached().contains(other.id()));
             assertBehind(site.round(), StatusCode.BACKUP_LOG_UNREADABLE);
             assertCopied(other);
         }
@@ -287,6 +292,21 @@ class UploaderTest {
         site.mark();
         assertThat(log.heldFrom).isEqualTo(Long.MAX_VALUE);
         assertBehind(site.upload(), StatusCode.BACKUP_UPLOAD_SLOW);
+    }
+
+    @Test
+    void packsShrinkAfterARoundHasTimedOut() {
+        IntStream.range(0, 12).forEach(i -> site.newLog("u" + i).append(2, "x"));
+        site.onPut = bytes -> gate.join();
+        site.timeoutMs = 50;
+        assertThat(site.round().behind()).isNotEmpty();
+        List<Integer> sizes = new CopyOnWriteArrayList<>();
+        site.onPut = sizes::add;
+        gate.complete(null);
+        site.timeoutMs = 20_000;
+
+        assertThat(site.round().behind()).isEmpty();
+        assertThat(sizes).hasSizeGreaterThan(1);
     }
 
     @Test
