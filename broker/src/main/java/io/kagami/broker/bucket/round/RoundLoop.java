@@ -1,9 +1,11 @@
 package io.kagami.broker.bucket.round;
 
+import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.Freeze;
 import io.kagami.broker.network.rpc.NodeCalls;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.platform.Platform;
 import java.time.InstantSource;
 import java.util.Optional;
@@ -50,6 +52,22 @@ public final class RoundLoop implements AutoCloseable {
         if (hasBucket(cluster.image())) {
             loop.scheduleWithFixedDelay(this::tick, tickMs, tickMs, TimeUnit.MILLISECONDS);
         }
+        if (access.config().isPresent() && cluster.image().bucket().isActive()) {
+            warmUp();
+        }
+    }
+
+    /** The first request builds the S3 client, which can take seconds. The next round would wait for that. */
+    private void warmUp() {
+        String directory = PointKey.directory(cluster.image().bucket().prefix());
+        access.send(BucketAccess.READ_TIMEOUT_MS, store -> {
+                    store.list(directory, "", entry -> false);
+                    return null;
+                })
+                .exceptionally(failure -> {
+                    LOG.warn("{}", Printable.text(BucketAccess.causeOf(failure).text()));
+                    return null;
+                });
     }
 
     private boolean hasBucket(ClusterImage image) {

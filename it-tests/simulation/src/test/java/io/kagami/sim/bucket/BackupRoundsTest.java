@@ -10,13 +10,16 @@ import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.SecurityChange;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.disk.SimFileSystem;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -250,6 +253,32 @@ class BackupRoundsTest {
             world.sleep(30_000);
             assertThat(awaitPoint().prefix()).isEqualTo(prefix);
         });
+    }
+
+    @Test
+    void usersNeedTheSameKeyFileOnAllBrokers() {
+        settings.put("mirror.secrets.key.file", "/etc/secrets.key");
+        simulate(() -> {
+            Node first = world.node(1);
+            var user = new SecurityChange.CredentialsChanged("alice", Map.of("SCRAM-SHA-256", "secret"), "seed");
+            first.process()
+                    .call(() ->
+                            first.cluster().propose(user).toCompletableFuture().join());
+            awaitCause(StatusCode.BACKUP_WITHOUT_SECRETS);
+            world.nodes().forEach(node -> writeKey(node, node.id()));
+            awaitCause(StatusCode.BACKUP_KEY_DIFFERS);
+            world.nodes().forEach(node -> writeKey(node, 0));
+            awaitPoint();
+            assertThat(codes(Severity.WARNING)).isEmpty();
+        });
+    }
+
+    private static void writeKey(Node node, int digit) {
+        try (SimFileSystem files = node.machine().files()) {
+            Files.writeString(files.getPath("/etc/secrets.key"), digit + "A".repeat(42) + "=");
+        } catch (IOException e) {
+            throw new AssertionError(e);
+        }
     }
 
     /** A clone stores a point of an earlier round late, and a rolled-back cluster finds later ones. */
