@@ -205,7 +205,8 @@ final class Audit implements BackupScrub, ObjectCheck.Listener {
         ClusterImage image = cluster.image();
         return image.partition(id)
                 .flatMap(partition -> partition.replicas().stream()
-                        .filter(image.brokers()::isActive)
+                        .filter(node ->
+                                node == cluster.nodeId() || image.brokers().isActive(node))
                         .findFirst())
                 .equals(Optional.of(cluster.nodeId()));
     }

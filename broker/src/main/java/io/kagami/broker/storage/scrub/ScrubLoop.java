@@ -67,6 +67,9 @@ public final class ScrubLoop implements AutoCloseable {
     private long logBytes;
     private Repairs.Totals counted = new Repairs.Totals(0, 0, 0);
     private boolean repairing;
+    /** Whether this process has run the last step, whose findings are only in memory. */
+    private boolean scrubbedBackup;
+
     private long savedAtMs;
     /** Null before {@link #start}. */
     private Future<?> timer;
@@ -167,6 +170,7 @@ public final class ScrubLoop implements AutoCloseable {
         ScrubPace own;
         boolean running;
         boolean retryFiles;
+        Cursor cursor;
         synchronized (this) {
             if (thread.isShutdown()) {
                 return;
@@ -177,6 +181,7 @@ public final class ScrubLoop implements AutoCloseable {
             own = pace;
             running = state.running();
             retryFiles = !state.unrepairedFiles.isEmpty();
+            cursor = state.cursor;
         }
         long pauseMs = 0;
         try {
@@ -185,6 +190,16 @@ public final class ScrubLoop implements AutoCloseable {
                     runPass(own);
                 } else if (retryFiles) {
                     scrubFiles(own);
+                }
+                if (!running
+                        && !scrubbedBackup
+                        && backup.isPresent()
+                        && cursor.log().startsWith(BACKUP)) {
+                    scrubBackup(backup.get(), own, cursor);
+                }
+                // The cursor outlasts its pass while that step has findings, so that a restart finds them again.
+                if (backupFindings().isEmpty()) {
+                    update(own, () -> state.cursor = Cursor.START);
                 }
             } catch (Pace.Stopped e) {
                 LOG.debug("The pass was replaced, or the node is shutting down");
@@ -249,6 +264,8 @@ public final class ScrubLoop implements AutoCloseable {
         BackupScrub.Position from = resumed.log().startsWith(BACKUP)
                 ? new BackupScrub.Position(resumed.log().substring(BACKUP.length()), resumed.offset())
                 : BackupScrub.Position.START;
+        advance(own, 0, new Cursor(BACKUP + from.log(), from.offset(), 0, 0));
+        save();
         step.run(from, new BackupScrub.Pass() {
             @Override
             public void spent(long bytes) throws Pace.Stopped {
@@ -265,6 +282,7 @@ public final class ScrubLoop implements AutoCloseable {
                 advance(own, 0, new Cursor(BACKUP + position.log(), position.offset(), 0, 0));
             }
         });
+        scrubbedBackup = true;
     }
 
     /** @param skipped what this pass has counted already */

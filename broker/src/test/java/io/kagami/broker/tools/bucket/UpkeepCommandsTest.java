@@ -60,7 +60,7 @@ class UpkeepCommandsTest {
                 new PrintStream(err, true, StandardCharsets.UTF_8),
                 (config, oldest) -> store);
         assertThat(actual).as("%s%s", out, err).isEqualTo(exitCode);
-        
+
         return out.toString(StandardCharsets.UTF_8);
     }
 

@@ -120,6 +120,10 @@ class BucketUpkeepTest extends PartitionScenarios {
                     .forEach(bucket::corrupt);
             assertThat(scrub(1)).contains(StatusCode.BACKUP_OBJECT_LOST.name());
             assertThat(reports(StatusCode.BACKUP_OBJECT_LOST)).isTrue();
+            world.world.nodes().forEach(node -> world.kill(node, false));
+            world.restartAll();
+            world.run(20_000);
+            assertThat(reports(StatusCode.BACKUP_OBJECT_LOST)).isTrue();
 
             bucket.faults = call -> Result.SUCCESS;
             poll("the uploads", () -> !reports(StatusCode.BACKUP_OBJECT_LOST));
