@@ -140,7 +140,7 @@ public final class BucketCommand implements Runnable {
                 "A pin never expires. The check names those that are older than a week and than the history."
             },
             footer = {
-                "  kagami bucket pin incident --config server.properties --at '2h ago'",
+                "  kagami bucket pin incident --config server.properties --at 14:30",
                 "  kagami bucket pin incident --config server.properties --off"
             })
     @SuppressWarnings("UnusedVariable") // the fields are there for the help text
