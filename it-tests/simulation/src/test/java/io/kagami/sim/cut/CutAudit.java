@@ -7,10 +7,12 @@ import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.fault.Fault;
+import io.kagami.sim.mirror.Applications;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.ReplicaLog;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.Machine;
 import io.kagami.sim.world.NodeFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -123,6 +125,9 @@ public final class CutAudit {
         final Map<String, Receipt> receipts = new TreeMap<>();
         /** The source's topics that the mirror selects, but has not found yet. */
         final List<Source.Topic> undiscovered = new ArrayList<>();
+
+        /** Null unless it is the stop of a recovered cluster. */
+        List<LedgerEntry> ledger;
 
         Promise promise;
         boolean judged;
@@ -286,6 +291,28 @@ public final class CutAudit {
         }
     }
 
+    /** Judges the failover of a cluster that was recovered from a bucket, as its consumers find it. */
+    public void judgeRecovered(
+            ClusterImage image, List<Receipt> receipts, List<LedgerEntry> ledger, Applications reader) {
+        Receipt first = receipts.get(0);
+        Stop stop = new Stop(
+                first.stopId(),
+                first.stoppedAtMs() - Machine.EPOCH_MS,
+                image.topics().get(first.topic()).role().lastStop().isConsistent());
+        stop.ledger = ledger;
+        for (Receipt receipt : receipts) {
+            if (pipelines.topics().contains(receipt.topic())) {
+                stop.topics.add(image.topics().get(receipt.topic()));
+                stop.receipts.put(receipt.topic(), receipt);
+                receipt.partitions().stream()
+                        .map(row -> new TopicPartition(receipt.topic(), row.partition()))
+                        .forEach(partition -> stop.released.put(
+                                partition, Snapshot.ofRequests(reader, partition, groupsOf(partition))));
+            }
+        }
+        judge(stop, stop.released);
+    }
+
     private static List<String> groupsOf(TopicPartition partition) {
         return switch (partition.topic()) {
             case Pipelines.INPUT -> List.of(Pipelines.ROUTER);
@@ -345,8 +372,10 @@ public final class CutAudit {
     private Snapshot afterPurges(Stop stop, TopicPartition partition, Snapshot snapshot) {
         Snapshot result = snapshot;
         Receipt receipt = stop.receipts.get(partition.topic());
-        for (LedgerEntry entry : world.auditor.stores().ledger(receipt.topicId(), partition.partition())) {
+        for (LedgerEntry entry : stop.ledger == null ? world.auditor.stores().ledger() : stop.ledger) {
             if (entry.kind() == LedgerEntry.Kind.RETENTION_GAP
+                    && entry.topicId().equals(receipt.topicId())
+                    && entry.partition() == partition.partition()
                     && partition.topic().equals(Pipelines.REPARTITION)
                     && (stop.claim().isEmpty() || snapshot.position(Pipelines.COUNTER) > entry.lastOffset())) {
                 result = result.afterPurge(entry.lastOffset() + 1);

@@ -121,7 +121,34 @@ class LifecycleMutantsTest extends MutantSuite {
             mistakeMutant(
                     "the source's retention is reported as a mistake",
                     Invariant.SILENT_PURGE,
-                    edit("mirror/core/config/SourceRetention", "ms < 0 ?", "true ?")));
+                    edit("mirror/core/config/SourceRetention", "ms < 0 ?", "true ?")),
+            bucketMutant(
+                    "a backup marks the internal topics last",
+                    Invariant.BUCKET_POINT,
+                    edit("broker/bucket/upload/LocalRound", "== internal", "!= internal")),
+            bucketMutant(
+                    "a backup's collection ignores the pins",
+                    Invariant.BUCKET_OBJECTS,
+                    edit("broker/bucket/collect/Collector", "marks.add(pin.point(), pin.path());", "")),
+            bucketMutant(
+                    "a backup's collection ignores the floor",
+                    Invariant.BUCKET_OBJECTS,
+                    edit("broker/bucket/collect/Collector", "return point.floor();", "return Long.MAX_VALUE;")),
+            bucketMutant(
+                    "a truncation does not lower the backup's head",
+                    Invariant.BUCKET_POINT,
+                    edit(
+                            "broker/metadata/core/BucketState",
+                            "head(partition).truncated(truncation, index)",
+                            "head(partition)"),
+                    edit("broker/bucket/upload/LocalRound", "head.upTo(common, bucket.round())", "head")),
+            bucketMutant(
+                    "a cluster that was recovered from a backup mirrors although it is frozen",
+                    Invariant.FROZEN,
+                    edit(
+                            "mirror/MirrorContext",
+                            "public boolean isFrozen() { return",
+                            "public boolean isFrozen() { return false &&")));
 
     LifecycleMutantsTest() {
         super(ALL);
@@ -137,6 +164,10 @@ class LifecycleMutantsTest extends MutantSuite {
 
     private static Mutant mistakeMutant(String name, Invariant expected, Mutant.Edit... edits) {
         return new Mutant(name, Set.of(expected), seed -> LifecycleSwarm.runMistakes(seed, fate -> {}), List.of(edits));
+    }
+
+    private static Mutant bucketMutant(String name, Invariant expected, Mutant.Edit... edits) {
+        return new Mutant(name, Set.of(expected), seed -> LifecycleSwarm.runBucket(seed, fact -> {}), List.of(edits));
     }
 
     private static Mutant storedMutant(String name, Mutant.Edit... edits) {

@@ -1,11 +1,16 @@
 package io.kagami.sim.lifecycle;
 
+import io.kagami.sim.bucket.Backups;
+import io.kagami.sim.bucket.BucketFact;
+import io.kagami.sim.bucket.BucketMix;
+import io.kagami.sim.bucket.SimBucket;
 import io.kagami.sim.cut.CutAudit;
 import io.kagami.sim.cut.Pipelines;
 import io.kagami.sim.fault.Fault;
 import io.kagami.sim.fault.Faults;
 import io.kagami.sim.fault.Health;
 import io.kagami.sim.mirror.Operator;
+import io.kagami.sim.runtime.Threshold;
 import io.kagami.sim.source.WriteFault;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
@@ -36,6 +41,7 @@ final class LifecycleSwarm {
 
     private static final int BRIEF_STEPS = 4;
     private static final int MISTAKE_STEPS = 20;
+    private static final int BUCKET_STEPS = 16;
 
     /** Discovery and the syncs have followed the last command by then. */
     private static final long SETTLE_MS = 2_500;
@@ -152,6 +158,61 @@ final class LifecycleSwarm {
         mistakes.check();
     }
 
+    /** A shorter seed with a backup. Every third is a brief one, whose pipelines have a cut to recover. */
+    static long runBucket(long seed, Consumer<BucketFact> facts) {
+        return World.run(seed, simulated -> {
+            RandomGenerator random = simulated.scheduler().newRandom();
+            boolean brief = seed % 3 == 2;
+            Mix mix = Stream.generate(() -> brief ? Mix.drawBrief(random, true) : Mix.draw(seed, random))
+                    .filter(drawn -> brief ? !drawn.has(Mix.Option.OLD_NODE) : drawn.pipelines() == null)
+                    .findFirst()
+                    .orElseThrow();
+            BucketMix bucketMix = BucketMix.draw(random, mix.faults().contains(Fault.CLOCK_JUMP));
+            simulated.describe(mix + " " + bucketMix);
+            simulated.scheduler().hooks().lower(Threshold.OBJECT_BYTES_MAX, bucketMix.objectBytes());
+            SimBucket bucket = new SimBucket(simulated);
+            LifecycleWorld world = new LifecycleWorld(simulated, mix, bucketMix.serverSettings(), outcome -> {});
+            new LifecycleSwarm(world, brief)
+                    .runBucket(new Backups(world.mirror, bucket, bucketMix, world.cutAudit, facts));
+        });
+    }
+
+    private void runBucket(Backups backups) {
+        backups.start();
+        startApplications();
+        world.mirror.startMirror();
+        world.mirror.run(SETTLE_MS);
+        int steps = brief ? 2 * BRIEF_STEPS : BUCKET_STEPS;
+        int faultsFrom = random.nextInt(steps);
+        int drillAt = random.nextInt(steps / 2, steps);
+        for (int step = 0; step < steps; step++) {
+            if (step == faultsFrom) {
+                startFaults(FAULTS_MS / (brief ? 10 : 3));
+            }
+            step();
+            backups.step();
+            if (step == drillAt) {
+                backups.startDrill();
+            }
+        }
+        sourceFaults.end();
+        if (!world.isUpgraded()) {
+            awaitEndOfFaults();
+            faults.kill(world.oldNode.node());
+        }
+        backups.withOutage(brief ? () -> failOver(new Disaster(world, commands, faults)) : this::finishTopics);
+        backups.finish();
+    }
+
+    private void finishTopics() {
+        awaitEndOfFaults();
+        liftThrottle();
+        commands.awaitIdle();
+        Health.awaitRecovery(world.simulated);
+        commands.apply(Map.of(), false);
+        LifecycleWorld.TOPICS.forEach(name -> finish(name, Remedies.Goal.EITHER));
+    }
+
     private static long run(long seed, boolean brief, Consumer<Outcome> outcomes, CutTally tally) {
         return World.run(seed, simulated -> {
             RandomGenerator random = simulated.scheduler().newRandom();
@@ -215,6 +276,10 @@ final class LifecycleSwarm {
 
     private void failOverSoon(Disaster disaster) {
         stepBriefly(disaster);
+        failOver(disaster);
+    }
+
+    private void failOver(Disaster disaster) {
         disaster.strike();
         sourceFaults.end();
         faults.end();

@@ -56,6 +56,13 @@ final class LifecycleWorld {
     final Consumer<Outcome> outcomes;
 
     LifecycleWorld(World simulated, Mix mix, Consumer<Outcome> outcomes) {
+        this(simulated, mix, Map.of(), outcomes);
+    }
+
+    /** @param added to the mix's server settings */
+    LifecycleWorld(World simulated, Mix mix, Map<String, String> added, Consumer<Outcome> outcomes) {
+        Map<String, String> settings = mix.serverSettings();
+        settings.putAll(added);
         Hooks hooks = simulated.scheduler().hooks();
         mix.lowered().forEach(threshold -> hooks.lower(threshold, 1));
         hooks.watch(Probe.JOURNAL_APPEND, (journal, none) -> outcomes.accept(Outcome.JOURNAL_APPEND));
@@ -67,7 +74,7 @@ final class LifecycleWorld {
         this.mix = mix;
         this.outcomes = outcomes;
         this.oldNode = mix.has(Mix.Option.OLD_NODE) ? new OldNode(simulated) : null;
-        this.mirror = new MirrorWorld(simulated, mix.nodes(), mix.serverSettings());
+        this.mirror = new MirrorWorld(simulated, mix.nodes(), settings);
         require(
                 isUpgraded() == (oldNode == null),
                 Invariant.METADATA,

@@ -242,8 +242,14 @@ public final class Operator {
                 .orElseThrow();
     }
 
+    /** Without the cluster's incidents. */
     public List<LedgerEntry> ledger() {
-        return readLedger(false).stream().map(LedgerJson::readEntry).toList();
+        List<String> kinds =
+                Stream.of(LedgerEntry.Kind.values()).map(Enum::name).toList();
+        return readLedger(false).stream()
+                .filter(text -> kinds.contains((String) ((Map<?, ?>) JsonText.read(text)).get("kind")))
+                .map(LedgerJson::readEntry)
+                .toList();
     }
 
     public List<Receipt> receipts() {

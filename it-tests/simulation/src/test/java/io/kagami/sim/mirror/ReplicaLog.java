@@ -49,7 +49,7 @@ public final class ReplicaLog {
     }
 
     /** @param previous the last batch that stayed, or null */
-    record Change(Stored previous, List<Stored> added, boolean truncated) {}
+    public record Change(Stored previous, List<Stored> added, boolean truncated) {}
 
     public long start() {
         return view.startOffset();
@@ -83,7 +83,7 @@ public final class ReplicaLog {
     }
 
     /** Returns null if nothing has changed, or if the log cannot be read at this moment. */
-    Change follow(LogView now, boolean compacted) {
+    public Change follow(LogView now, boolean compacted) {
         if (now == view) {
             return null;
         }
@@ -122,7 +122,7 @@ public final class ReplicaLog {
     }
 
     /** Whether this is the view that the copy shows. */
-    boolean shows(LogView other) {
+    public boolean shows(LogView other) {
         return view == other;
     }
 

@@ -136,7 +136,11 @@ final class HookRewriter extends ClassVisitor {
         }
 
         private void replace(Object loaded) {
-            if (loaded.equals(original)) {
+            if (loaded instanceof Long widened && original instanceof Integer value && widened == value.longValue()) {
+                super.visitInsn(Opcodes.L2I);
+                replace(value);
+                super.visitInsn(Opcodes.I2L);
+            } else if (loaded.equals(original)) {
                 load(mv, threshold);
                 super.visitMethodInsn(
                         Opcodes.INVOKESTATIC, HOOKS, "threshold", "(ILio/kagami/sim/runtime/Threshold;)I", false);

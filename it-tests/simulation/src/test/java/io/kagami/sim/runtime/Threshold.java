@@ -4,7 +4,8 @@ package io.kagami.sim.runtime;
 public enum Threshold {
     JOURNAL_LOGS_MIN("log/OffsetFiles", "store"),
     BACKLOG_BYTES_MIN("broker/partition/SpaceGate", "appendMirrored"),
-    ARENA_BYTES("log/disk/AlignedBuffers", "grow");
+    ARENA_BYTES("log/disk/AlignedBuffers", "grow"),
+    OBJECT_BYTES_MAX("broker/bucket/upload/Uploader$Limits", "of");
 
     final String type;
 
@@ -14,5 +15,10 @@ public enum Threshold {
     Threshold(String type, String method) {
         this.type = "io/kagami/" + type;
         this.method = method;
+    }
+
+    /** Those that matter without a bucket. */
+    public static Threshold[] common() {
+        return new Threshold[] {JOURNAL_LOGS_MIN, BACKLOG_BYTES_MIN, ARENA_BYTES};
     }
 }

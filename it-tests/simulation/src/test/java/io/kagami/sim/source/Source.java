@@ -5,6 +5,7 @@ import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.sim.net.Network;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -35,6 +37,9 @@ public final class Source {
     public final Map<String, Short> features = new TreeMap<>();
     /** Sees each request. It returns the response that replaces the true one, or null to send none. */
     public BiFunction<ApiMessage, ApiMessage, ApiMessage> intercept = (request, response) -> response;
+    /** Sees each request with the address of its client. */
+    public BiConsumer<InetAddress, ApiMessage> onRequest = (client, request) -> {};
+
     /** Whether the brokers close each new connection at once. */
     public boolean dropsConnections;
     /** Whether fetch sessions are refused and evicted at random. The full response that follows can hide a fault in the handling of idle partitions. */

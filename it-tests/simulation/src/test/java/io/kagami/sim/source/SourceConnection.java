@@ -7,6 +7,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.AttributeKey;
+import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -34,6 +35,7 @@ final class SourceConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
+        source.onRequest.accept(((InetSocketAddress) channel.remoteAddress()).getAddress(), ((Request) message).body());
         requests.add((Request) message);
         if (requests.size() == 1) {
             serveNext();

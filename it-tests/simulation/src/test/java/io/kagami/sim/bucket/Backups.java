@@ -1,0 +1,365 @@
+package io.kagami.sim.bucket;
+
+import io.kagami.broker.bucket.format.Points;
+import io.kagami.broker.bucket.store.BucketException;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.Freeze;
+import io.kagami.broker.metadata.core.ObjectKey;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.FindingKind;
+import io.kagami.protocol.status.FrozenMark;
+import io.kagami.sim.bucket.PointAudit.Opened;
+import io.kagami.sim.bucket.SimBucket.Result;
+import io.kagami.sim.client.RequestFailed;
+import io.kagami.sim.cut.CutAudit;
+import io.kagami.sim.fault.Faults;
+import io.kagami.sim.fault.Scrubs;
+import io.kagami.sim.mirror.MirrorWorld;
+import io.kagami.sim.mirror.Operator;
+import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.Machine;
+import io.kagami.sim.world.MachineProcess;
+import io.kagami.sim.world.Node;
+import io.kagami.sim.world.Violation;
+import io.kagami.sim.world.World;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.protocol.ApiMessage;
+
+/** The bucket's part of a swarm: its faults, an operator who pins and recovers points beside the running cluster, and their checks. */
+public final class Backups {
+    private static final int FAULT_MS_MAX = 6_000;
+    private static final int CLOCK_OFFSET_MS_MAX = 1_800_000;
+    private static final int DISK_CHANGES_MAX = 150;
+
+    /** Mirroring, the syncs, retention and compaction would all have run by then. */
+    private static final long FROZEN_MS = 2_500;
+
+    /** The check accepts a minute and two intervals. */
+    private static final long CHECKED_AGE_MS = 62_000;
+
+    private final MirrorWorld mirror;
+    private final World world;
+    private final SimBucket bucket;
+    private final BucketMix mix;
+    private final CutAudit cuts;
+    private final Consumer<BucketFact> facts;
+    private final RandomGenerator random;
+    private final PointAudit audit;
+    private final Timeline original;
+    private final MachineProcess pinner;
+    private final Points pins;
+    private final List<Function<SimBucket.Call, Result>> faults = new ArrayList<>();
+    private boolean ending;
+    private boolean damaged;
+    private int names;
+    private int tasks;
+
+    /** @param cuts null without pipelines */
+    public Backups(MirrorWorld mirror, SimBucket bucket, BucketMix mix, CutAudit cuts, Consumer<BucketFact> facts) {
+        this.mirror = mirror;
+        this.world = mirror.world;
+        this.bucket = bucket;
+        this.mix = mix;
+        this.cuts = cuts;
+        this.facts = facts;
+        this.random = world.scheduler().newRandom();
+        this.audit = new PointAudit(bucket, mix, facts);
+        this.original = new Timeline(world, world.nodes());
+        this.pinner = world.newMachine("pinner").newProcess("pinner");
+        this.pins = new Points(new SimStore(bucket, pinner.machine()));
+    }
+
+    public void start() {
+        audit.clusters.add(original);
+        original.sample();
+        world.onImage(original::onImage);
+        mirror.auditor.always(() -> audit.clusters.forEach(Timeline::sample));
+        mirror.source.onRequest = this::checkRequest;
+        bucket.timeoutMs = 2L * FAULT_MS_MAX;
+        bucket.faults = call -> faults.stream()
+                .map(fault -> fault.apply(call))
+                .filter(result -> result != Result.SUCCESS)
+                .findFirst()
+                .orElse(Result.SUCCESS);
+        for (Node from : world.nodes()) {
+            world.nodes().stream().filter(to -> to != from).forEach(to -> world.network()
+                    .link(from.machine().address(), to.machine().address())
+                    .delay(0, mix.linkMs()));
+        }
+        new LocalTopics(world).runWhile(() -> !ending);
+    }
+
+    private void checkRequest(InetAddress client, ApiMessage request) {
+        mirror.auditor.require(
+                audit.frozen.stream().noneMatch(machine -> machine.address().equals(client)),
+                Invariant.FROZEN,
+                () -> "A frozen cluster sends " + request);
+    }
+
+    /** Does not wait. */
+    public void step() {
+        if (!mix.results().isEmpty() && random.nextInt(4) == 0) {
+            spawn(this::disturb);
+        }
+        if (mix.wrongClocks() && random.nextInt(4) == 0) {
+            spawn(this::setClock);
+        }
+        List<Opened> points = audit.points(original);
+        if (points.isEmpty()) {
+            return;
+        }
+        switch (random.nextInt(6)) {
+            case 0, 1 -> spawn(() -> pin(pick(points)));
+            case 2 -> spawn(this::check);
+            case 3 -> damage(pick(points));
+            default -> {}
+        }
+    }
+
+    private void spawn(Runnable task) {
+        tasks++;
+        world.scheduler().after(0, () -> {
+            task.run();
+            tasks--;
+        });
+    }
+
+    private void hold(int msMax) {
+        world.scheduler().awaitUntil(random.nextInt(msMax), () -> ending);
+    }
+
+    private <T> T pick(List<T> choices) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+
+    private void disturb() {
+        Result result = pick(mix.results());
+        List<Machine> machines = (random.nextBoolean() ? world.nodes() : List.of(pick(world.nodes())))
+                .stream().map(Node::machine).toList();
+        int oneIn = pick(List.of(1, 3, 10));
+        world.note("FAULT", "one in " + oneIn + " bucket calls of " + machines + " gets " + result);
+        Function<SimBucket.Call, Result> fault =
+                call -> machines.contains(call.machine()) && random.nextInt(oneIn) == 0 ? result : Result.SUCCESS;
+        faults.add(fault);
+        hold(FAULT_MS_MAX);
+        faults.remove(fault);
+    }
+
+    /** In half of the seeds, the cluster cannot use the bucket until the action has ended. */
+    public void withOutage(Runnable action) {
+        Result result =
+                random.nextBoolean() ? Result.SUCCESS : pick(List.of(Result.OUTAGE, Result.DENIED, Result.HANG));
+        world.note("FAULT", "all bucket calls get " + result);
+        Function<SimBucket.Call, Result> fault = call -> original.has(call.machine()) ? result : Result.SUCCESS;
+        faults.add(fault);
+        action.run();
+        faults.remove(fault);
+    }
+
+    private void setClock() {
+        Machine machine = pick(world.nodes()).machine();
+        int offsetMs = random.nextInt(-CLOCK_OFFSET_MS_MAX, CLOCK_OFFSET_MS_MAX);
+        world.note("FAULT", "the clock of " + machine + " is off by " + offsetMs + " ms");
+        machine.setClock(offsetMs);
+        hold(FAULT_MS_MAX);
+        machine.setClock(0);
+    }
+
+    private void damage(Opened point) {
+        List<String> intact = point.objects().stream()
+                .filter(key -> !audit.damaged.contains(key))
+                .toList();
+        if (mix.damages() && !intact.isEmpty()) {
+            String key = pick(intact);
+            damaged = true;
+            audit.damaged.add(key);
+            if (random.nextBoolean()) {
+                bucket.corrupt(key);
+            } else {
+                bucket.lose(key);
+            }
+        }
+    }
+
+    /** It races with the collector, so it may find that the point has expired. */
+    private void pin(Opened point) {
+        String name = "pin" + ++names;
+        pinner.call(() -> {
+            try {
+                pins.pin(name, point.point());
+            } catch (BucketException e) {
+                Violation.require(!bucket.points().contains(point.key()), Invariant.BUCKET_POINT, e::toString);
+                return null;
+            }
+            Violation.require(
+                    audit.isRetained(point.key()), Invariant.BUCKET_POINT, () -> "The expired " + point + " is pinned");
+            hold(10 * mix.historyMs());
+            pins.unpin(name);
+            return null;
+        });
+    }
+
+    /** Returns whether the check has found no fault of the backup. */
+    private boolean check() {
+        long askedMs = mirror.nowMs();
+        CheckClusterMirrorResponse check;
+        try {
+            check = mirror.operator.check(".*");
+        } catch (RequestFailed e) {
+            world.note("EVENT", "a request failed: " + e.getMessage());
+            return false;
+        }
+        world.note("RESULT", check.toString());
+        List<MirrorFinding> errors = check.findings().stream()
+                .filter(finding -> finding.severity() != Severity.WARNING)
+                .toList();
+        if (check.errorCode() == 0 && errors.isEmpty()) {
+            Optional<Opened> newest = audit.newestComplete(original);
+            Violation.require(
+                    newest.filter(point -> point.storedMs() >= askedMs - CHECKED_AGE_MS)
+                            .isPresent(),
+                    Invariant.READINESS,
+                    () -> "The check passes, but the last complete point is " + newest);
+            facts.accept(BucketFact.PASSED_CHECK);
+        }
+        return check.errorCode() == 0 && errors.stream().noneMatch(finding -> finding.is(FindingKind.BACKUP));
+    }
+
+    /**
+     * Recovers a retained or pinned point into another cluster, which fails over or takes over. Does not wait.
+     */
+    public void startDrill() {
+        List<Opened> points = audit.points(original);
+        if (!points.isEmpty()) {
+            Opened point = random.nextBoolean() ? pick(points) : points.get(cuts == null ? 0 : points.size() - 1);
+            spawn(() -> drill(point));
+        }
+    }
+
+    private void drill(Opened point) {
+        Map<String, String> settings = new TreeMap<>(mix.serverSettings());
+        settings.put("mirror.metadata.refresh.interval.ms", "2000");
+        Recovered cluster = new Recovered(world, "drill" + ++names, settings);
+        Machine machine = cluster.node.machine();
+        boolean takesOver = random.nextInt(cuts == null ? 3 : 8) == 0;
+        boolean atOnce = takesOver && random.nextBoolean();
+        audit.frozen.add(machine);
+        if (!recover(cluster, point, atOnce)) {
+            return;
+        }
+        Drill drill = new Drill(mirror, point, cluster, facts);
+        if (!atOnce) {
+            cluster.start();
+            drill.readBack(Invariant.BUCKET_POINT);
+            world.sleep(FROZEN_MS);
+            drill.readBack(Invariant.FROZEN);
+            facts.accept(BucketFact.FROZEN_CLUSTER);
+        }
+        if (takesOver) {
+            takeOver(cluster);
+        } else {
+            drill.failOver(cuts);
+        }
+        cluster.node.kill();
+    }
+
+    /** Only damage and expiry excuse a failure. The machine may lose power during the command, and does so after it. */
+    private boolean recover(Recovered cluster, Opened point, boolean takesOver) {
+        Machine machine = cluster.node.machine();
+        String[] options = Stream.of(
+                        takesOver ? "--take-over" : null, point.key().complete() ? null : "--accept-loss")
+                .filter(Objects::nonNull)
+                .toArray(String[]::new);
+        boolean pinned = !bucket.points().contains(point.key());
+        machine.crashAt(random.nextInt(DISK_CHANGES_MAX), random.nextInt(4) == 0 ? machine::losePower : null);
+        Operator.CliResult first = cluster.recover(point.key(), options);
+        machine.crashAt(0, null);
+        Operator.CliResult result = first.exitCode() < 0 ? cluster.recover(point.key(), options) : first;
+        machine.losePower();
+        if (result.exitCode() != 0) {
+            Violation.require(
+                    !audit.isIntact(point) || !audit.isRetained(point.key()),
+                    Invariant.BUCKET_POINT,
+                    () -> point + " does not open: " + result);
+            return false;
+        }
+        if (first.exitCode() < 0) {
+            facts.accept(BucketFact.REPEATED_RECOVERY);
+        }
+        if (pinned) {
+            facts.accept(BucketFact.PINNED_RECOVERY);
+        }
+        return point.key().complete() || audit.isIntact(point);
+    }
+
+    /** The original keeps running, as one that was only cut off would. Both then collect. */
+    private void takeOver(Recovered cluster) {
+        Timeline heir = new Timeline(world, List.of(cluster.node));
+        audit.clusters.add(heir);
+        audit.frozen.remove(cluster.node.machine());
+        cluster.start();
+        cluster.node
+                .process()
+                .spawn("audit", () -> cluster.node.cluster().listen((before, after) -> heir.onImage(after)));
+        if (Freeze.isFrozen(cluster.node.cluster().image())) {
+            cluster.applications.alterConfig(
+                    ConfigResource.Type.BROKER, ClusterImage.ALL_BROKERS, FrozenMark.KEY, null);
+        }
+        world.await(
+                Faults.RECOVERY_MS,
+                () -> audit.newestComplete(heir).isPresent(),
+                () -> cluster.node.machine() + " stores no complete point");
+        world.sleep(2L * mix.historyMs());
+        heir.sample();
+        facts.accept(BucketFact.TAKE_OVER);
+    }
+
+    /** The cluster must be healthy. Its backup must then become complete and intact, and lose its garbage. */
+    public void finish() {
+        ending = true;
+        world.await(2 * Faults.RECOVERY_MS, () -> tasks == 0, () -> "A drill does not end");
+        String prefix = bucket.awaitPoint().prefix();
+        audit.judge();
+        if (damaged) {
+            world.nodes().forEach(new Scrubs(world)::repair);
+            await(
+                    () -> audit.newestComplete(original).filter(audit::isIntact).isPresent(),
+                    () -> "The last point still uses one of " + audit.damaged);
+            facts.accept(BucketFact.HEALED);
+        }
+        List<String> garbage = new ArrayList<>(bucket.keys());
+        garbage.removeIf(key -> !key.startsWith(ObjectKey.directory(prefix)));
+        await(
+                () -> {
+                    garbage.removeIf(key -> !bucket.objects.containsKey(key)
+                            || audit.userOf(key).isPresent());
+                    return garbage.isEmpty();
+                },
+                () -> "Nothing collects " + garbage);
+        await(this::check, () -> "The check keeps reporting a fault of the backup");
+        audit.judge();
+    }
+
+    private void await(BooleanSupplier condition, Supplier<String> otherwise) {
+        long deadlineMs = mirror.nowMs() + Faults.RECOVERY_MS / 2;
+        while (!condition.getAsBoolean()) {
+            Violation.require(mirror.nowMs() < deadlineMs, Invariant.BUCKET_OBJECTS, otherwise);
+            world.sleep(mix.intervalMs());
+        }
+    }
+}

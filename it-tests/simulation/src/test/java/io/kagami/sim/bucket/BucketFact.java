@@ -1,0 +1,27 @@
+package io.kagami.sim.bucket;
+
+/** What a run with a bucket has done and checked. */
+public enum BucketFact {
+    COMPLETE_POINT,
+    PARTIAL_POINT,
+    CHUNK,
+    INDEX_PAGE,
+    /** A head ends before that of the previous point. */
+    LOWERED_HEAD,
+    /** A point lacks records that compaction had removed. */
+    COMPACTED_COPY,
+    EXPIRED_POINT,
+    COLLECTED_OBJECT,
+    /** Only a pin kept the point of a recovery. */
+    PINNED_RECOVERY,
+    /** A recovery was repeated after a power loss. */
+    REPEATED_RECOVERY,
+    /** A lost or corrupt object was in use, and the last point is intact. */
+    HEALED,
+    FROZEN_CLUSTER,
+    FAILOVER,
+    CUT,
+    /** A second cluster has stored a point beside the first. */
+    TAKE_OVER,
+    PASSED_CHECK
+}

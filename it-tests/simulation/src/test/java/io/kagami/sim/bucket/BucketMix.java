@@ -1,0 +1,47 @@
+package io.kagami.sim.bucket;
+
+import io.kagami.sim.cut.Pipelines;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+
+/**
+ * The backup settings and faults that a seed has chosen.
+ *
+ * @param results what the bucket's faults do to a call
+ * @param damages whether objects are corrupted or lost
+ * @param linkMs the latency between the nodes, which separates the steps of a round
+ * @param objectBytes the size of a full chunk or pack
+ */
+public record BucketMix(
+        int intervalMs,
+        int historyMs,
+        List<SimBucket.Result> results,
+        boolean damages,
+        boolean wrongClocks,
+        int linkMs,
+        int objectBytes) {
+    /** @param clocksJump whether the nodes' own faults include that */
+    public static BucketMix draw(RandomGenerator random, boolean clocksJump) {
+        return new BucketMix(
+                random.nextBoolean() ? 500 : 1_000,
+                random.nextInt(3) == 0 ? 8_000 : 3_000,
+                Stream.of(SimBucket.Result.values())
+                        .filter(result -> random.nextInt(3) == 0)
+                        .toList(),
+                random.nextInt(4) == 0,
+                clocksJump,
+                random.nextInt(3) == 0 ? 40 : 0,
+                random.nextBoolean() ? 2_048 : 1 << 20);
+    }
+
+    public Map<String, String> serverSettings() {
+        Map<String, String> settings = new TreeMap<>(SimBucket.settings(intervalMs, historyMs));
+        settings.putAll(Pipelines.SETTINGS);
+        settings.put("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+        settings.put("super.users", "User:ANONYMOUS");
+        return settings;
+    }
+}
