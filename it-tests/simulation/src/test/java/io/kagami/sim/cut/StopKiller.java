@@ -62,6 +62,11 @@ public final class StopKiller {
     }
 
     private void onReached(Object name) {
+        if (world.nodes().stream()
+                .noneMatch(node -> node.process() == world.scheduler().process())) {
+            // The stop is that of another cluster.
+            return;
+        }
         if (!name.equals(failpoint) || skipped-- > 0) {
             return;
         }
