@@ -45,7 +45,10 @@ import java.util.function.Consumer;
 final class Download implements AutoCloseable {
     private static final int REQUESTS = 16;
     private static final int WRITERS = 4;
-    private static final int REQUEST_BYTES = 8 << 20;
+
+    /** Two requests cover a chunk, although its extents differ in size. */
+    private static final int REQUEST_BYTES = 9 << 20;
+
     private static final long BUFFERED_BYTES = 96 << 20;
 
     /** Reading this many unneeded bytes is cheaper than another request. */

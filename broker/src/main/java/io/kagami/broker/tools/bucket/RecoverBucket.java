@@ -64,6 +64,8 @@ final class RecoverBucket implements BucketCommand.Subcommand {
         Isolation.requireStandalone(config);
         try (NewNode node = new NewNode(config, session.disk())) {
             node.requireEmpty();
+            // The library for the indexes loads while the first request builds the SDK's client.
+            Platform.current().spawn("load-indexes", session.disk()::prepareToMap);
             PointChoice choice = PointChoice.of(session, at, point -> selection
                     .behind(point, readable(point))
                     .isEmpty());
