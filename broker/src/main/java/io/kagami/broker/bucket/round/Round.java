@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
 final class Round {
     private static final Logger LOG = LoggerFactory.getLogger(Round.class);
 
-    private static final long STEP_TIMEOUT_MS = 5_000;
+    private static final long STEP_TIMEOUT_MS = 10_000;
     private static final long UPLOAD_TIMEOUT_MS = 20_000;
     private static final long WRITE_TIMEOUT_MS = 30_000;
     private static final long CALL_TIMEOUT_MS = UPLOAD_TIMEOUT_MS + STEP_TIMEOUT_MS;
