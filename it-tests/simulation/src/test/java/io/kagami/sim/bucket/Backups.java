@@ -18,6 +18,7 @@ import io.kagami.sim.fault.Faults;
 import io.kagami.sim.fault.Scrubs;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.Operator;
+import io.kagami.sim.runtime.Probe;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Machine;
 import io.kagami.sim.world.MachineProcess;
@@ -96,11 +97,11 @@ public final class Backups {
                 .filter(result -> result != Result.SUCCESS)
                 .findFirst()
                 .orElse(Result.SUCCESS);
-        for (Node from : world.nodes()) {
-            world.nodes().stream().filter(to -> to != from).forEach(to -> world.network()
-                    .link(from.machine().address(), to.machine().address())
-                    .delay(0, mix.linkMs()));
-        }
+        world.scheduler().hooks().watch(Probe.BACKUP_STEP, (round, results) -> {
+            if (mix.pauseMsMax() > 0 && random.nextInt(3) == 0) {
+                hold(mix.pauseMsMax());
+            }
+        });
         new LocalTopics(world).runWhile(() -> !ending);
     }
 

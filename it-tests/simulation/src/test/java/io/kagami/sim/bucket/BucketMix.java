@@ -12,7 +12,7 @@ import java.util.stream.Stream;
  *
  * @param results what the bucket's faults do to a call
  * @param damages whether objects are corrupted or lost
- * @param linkMs the latency between the nodes, which separates the steps of a round
+ * @param pauseMsMax how long the coordinator may stall between two steps of a round
  * @param objectBytes the size of a full chunk or pack
  */
 public record BucketMix(
@@ -21,7 +21,7 @@ public record BucketMix(
         List<SimBucket.Result> results,
         boolean damages,
         boolean wrongClocks,
-        int linkMs,
+        int pauseMsMax,
         int objectBytes) {
     /** @param clocksJump whether the nodes' own faults include that */
     public static BucketMix draw(RandomGenerator random, boolean clocksJump) {
@@ -33,7 +33,7 @@ public record BucketMix(
                         .toList(),
                 random.nextInt(4) == 0,
                 clocksJump,
-                random.nextInt(3) == 0 ? 40 : 0,
+                random.nextInt(3) == 0 ? 600 : 0,
                 random.nextBoolean() ? 2_048 : 1 << 20);
     }
 

@@ -126,7 +126,11 @@ public final class SimBucket {
         Supplier<Optional<PointKey>> found = () -> points().stream()
                 .filter(point -> point.prefix().startsWith(clusterId) && point.complete() && point.round() > index)
                 .findFirst();
-        world.await(Faults.RECOVERY_MS, () -> found.get().isPresent(), () -> "No complete point follows " + points());
+        Violation.require(
+                world.scheduler()
+                        .awaitUntil(Faults.RECOVERY_MS, () -> found.get().isPresent()),
+                Invariant.BUCKET_POINT,
+                () -> "No complete point follows " + points());
         return found.get().orElseThrow();
     }
 

@@ -12,6 +12,8 @@ public enum Probe {
     RECENT_READ("log/RecentAppends", "read"),
     SEGMENT_REOPEN("log/segment/SegmentFiles", "reopen"),
     REGISTRATION("broker/server/ClusterMember", "register"),
+    /** A round has its own thread, so this watcher may wait. */
+    BACKUP_STEP("broker/bucket/round/Round", "step"),
     /** The method is static, so its argument takes the place of the receiver. */
     FAILPOINT("mirror/Failpoint", "reached");
 
