@@ -12,7 +12,9 @@ import io.kagami.broker.metadata.core.BucketRecord;
 import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.broker.metadata.core.ChunkList;
 import io.kagami.broker.metadata.core.ChunkRef;
+import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.ClusterRecord;
+import io.kagami.broker.metadata.core.ConfigRecord.BrokerConfigChanged;
 import io.kagami.broker.metadata.core.ConfigRecord.TopicConfigChanged;
 import io.kagami.broker.metadata.core.HeadUpdate;
 import io.kagami.broker.metadata.core.MirrorRecord;
@@ -26,7 +28,7 @@ import io.kagami.broker.metadata.core.Truncation;
 import io.kagami.broker.partition.core.FollowerFetch;
 import io.kagami.broker.storage.clean.RecordRewriter;
 import io.kagami.log.DamagedRange;
-import io.kagami.log.FileLogDirectory;
+import io.kagami.log.LogDirectories;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogIntegrity;
 import io.kagami.log.LogName;
@@ -37,7 +39,9 @@ import io.kagami.log.clean.Compactor;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.core.Removal;
 import io.kagami.log.core.Removal.Reason;
+import io.kagami.log.disk.DiskSpace;
 import io.kagami.log.disk.DiskWatch;
+import io.kagami.log.disk.FileDisk;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.config.RetentionRules;
@@ -45,12 +49,14 @@ import io.kagami.mirror.core.config.TargetConfigs;
 import io.kagami.mirror.core.cut.CutHold;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushProgress;
+import io.kagami.protocol.status.FrozenMark;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -85,6 +91,9 @@ class RecordRemoverTest {
             new PartitionLoops(1, new DiskWatch(List.of(), System::nanoTime), (what, failure) -> fatal.set(failure));
     private final Logger logger = (Logger) LoggerFactory.getLogger(RecordRemover.class);
     private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
+    private volatile long freeBytes = 1 << 30;
+    private final DiskSpace space = new DiskSpace(
+            Path.of("data"), () -> new DiskSpace.Measurement(freeBytes, 1 << 30), () -> 1 << 20, () -> {});
 
     @TempDir
     Path directory;
@@ -95,7 +104,12 @@ class RecordRemoverTest {
 
     /** @param mirror null for an ordinary topic */
     private void start(String mirror, Integer... replicas) {
-        logs = FileLogDirectory.open(directory, name -> OPTIONS, InstantSource.fixed(Instant.EPOCH));
+        logs = LogDirectories.open(
+                new FileDisk(FileDisk.filesMax(), path -> space),
+                List.of(directory),
+                name -> OPTIONS,
+                InstantSource.fixed(Instant.EPOCH),
+                1);
         table = new PartitionTable(
                 logs,
                 loops,
@@ -228,17 +242,37 @@ class RecordRemoverTest {
     void aBackupRoundHoldsDeletionsAndFurtherCompactionUntilItsLeaseEnds() {
         start(null, 1);
         assertThat(partition.backup().hold(2, LATER_MS)).isEqualTo(6);
-        partition
-                .append(MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(1, new byte[1], null))
-                        .buffer())
-                .toCompletableFuture()
-                .join();
+        appendTombstone();
 
         assertThat(List.of(Reason.RETENTION, Reason.SOURCE_DELETION, Reason.COMPACTION, Reason.DELETE_RECORDS))
                 .map(this::bound)
                 .containsExactly(2L, 2L, 6L, 7L);
         assertThat(partition.backup().hold(2, 0)).isEqualTo(7);
         assertThat(bound(Reason.RETENTION)).isEqualTo(7);
+    }
+
+    private void appendTombstone() {
+        partition
+                .append(MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(1, new byte[1], null))
+                        .buffer())
+                .toCompletableFuture()
+                .join();
+    }
+
+    @Test
+    void allHoldsOfTheBackupYieldToAFullDisk() {
+        start(null, 1);
+        beginBackup(Long.MAX_VALUE);
+        commitHead(2);
+        partition.backup().hold(2, LATER_MS);
+        partition.backup().holdTombstones(LATER_MS);
+        appendTombstone();
+        List<Reason> reasons = List.of(Reason.RETENTION, Reason.COMPACTION, Reason.TOMBSTONE_EXPIRY);
+        assertThat(reasons).map(this::bound).containsExactly(2L, 6L, 0L);
+
+        freeBytes = 1 << 19;
+        space.refresh();
+        assertThat(reasons).map(this::bound).containsExactly(7L, 7L, RemovalHolds.NONE);
     }
 
     @Test
@@ -359,13 +393,31 @@ class RecordRemoverTest {
         apply(new PushRecord.Started(
                 TOPIC, -1, new Push("m", 0, 0, Push.Stage.PREPARING, false, target, List.of(progress))));
         assertThat(bound(Reason.COMPACTION)).isEqualTo(4);
+        assertThat(compact()).isEqualTo(4);
+    }
+
+    @Test
+    void aFrozenClusterCompactsAndExpiresNothingUntilItTakesOver() throws Exception {
+        start(null, 1);
+        apply(new BrokerConfigChanged(ClusterImage.ALL_BROKERS, Map.of(FrozenMark.KEY, "1")));
+        long bytes = partition.view().sizeInBytes();
+        compact();
+        run(() -> partition.remover().retain(LATER_MS));
+        assertThat(partition.view().sizeInBytes()).isEqualTo(bytes);
+
+        apply(new BrokerConfigChanged(ClusterImage.ALL_BROKERS, Collections.singletonMap(FrozenMark.KEY, null)));
+        compact();
+        assertThat(partition.view().sizeInBytes()).isLessThan(bytes);
+    }
+
+    /** Returns the offset that it has reached. */
+    private long compact() throws Exception {
         Compactor compactor = new Compactor(
                 new RecordRewriter(1 << 20), Pace.UNLIMITED, new Compactor.Limits(1 << 14, 0.9, 4096, 1 << 20));
-        assertThat(partition
-                        .remover()
-                        .compact(compactor, LATER_MS, partition.loop())
-                        .cleanedTo())
-                .isEqualTo(4);
+        return partition
+                .remover()
+                .compact(compactor, LATER_MS, partition.loop())
+                .cleanedTo();
     }
 
     @Test
