@@ -33,6 +33,11 @@ record Collector(ObjectStore store, String prefix, long intervalMs, long history
         PointKey oldest = all.get(expired);
         List<PointKey> kept = expiredCompletePoints(all, expired);
         Deletions deletions = new Deletions(store);
+        Companions companions = new Companions(store, settledPins(points));
+        if (expired > 0 && !companions.pins().isEmpty()) {
+            keepSubstitutes(companions, all.get(0), oldest);
+        }
+        deletions.delete(companions.orphans().stream().map(Points.Pin::path).toList());
         deletions.delete(all.subList(0, expired).stream()
                 .filter(key -> !kept.contains(key))
                 .map(PointKey::path)
@@ -55,6 +60,37 @@ record Collector(ObjectStore store, String prefix, long intervalMs, long history
             deletions.deleteData(prefix, floor, key -> key.round() > marks.protectedRound && needed.lacks(key));
         } while (needed.advance());
         return deletions.requireAll();
+    }
+
+    /**
+     * Runs before the points from {@code first} up to {@code oldest} expire. A pin's object that leaves the history with them may have been replaced
+     * because of damage, which only a download shows.
+     */
+    private void keepSubstitutes(Companions companions, PointKey first, PointKey oldest) throws BucketException {
+        KeyWindow before = new KeyWindow(windowKeys);
+        long floor = new Marks(store, before).add(first, first.path());
+        KeyWindow staying = new KeyWindow(windowKeys);
+        List<Points.Pin> pins = new ArrayList<>(companions.pins());
+        pins.removeAll(companions.orphans());
+        do {
+            new Marks(store, staying).add(oldest, oldest.path());
+            for (Points.Pin pin : pins) {
+                boolean expires = pin.point().round() < oldest.round();
+                try {
+                    companions.add(
+                            pin, key -> expires && staying.lacks(key) && (key.round() >= floor || !before.lacks(key)));
+                } catch (BucketException e) {
+                    // The audit reports an unreadable pin.
+                    requireUnreadable(e);
+                }
+            }
+        } while (staying.advance());
+    }
+
+    private static void requireUnreadable(BucketException failure) throws BucketException {
+        if (!failure.isLoss() && failure.kind() != BucketException.Kind.UNSUPPORTED) {
+            throw failure;
+        }
     }
 
     /**
@@ -120,9 +156,7 @@ record Collector(ObjectStore store, String prefix, long intervalMs, long history
                 References.walk(store, point.heads(), this);
                 return point.floor();
             } catch (BucketException e) {
-                if (!e.isLoss() && e.kind() != BucketException.Kind.UNSUPPORTED) {
-                    throw e;
-                }
+                requireUnreadable(e);
                 protectUpTo(key.round());
                 return 0;
             }

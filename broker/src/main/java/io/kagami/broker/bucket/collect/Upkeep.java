@@ -146,13 +146,13 @@ public final class Upkeep implements AutoCloseable {
 
     private void checkPins(String prefix) throws BucketException {
         List<Notice> notices = new ArrayList<>();
-        for (Points.Pin pin : new Points(store).pins(prefix)) {
+        for (Points.Pin pin : new Points(store).userPins(prefix)) {
             long ageMs = Platform.current().wallClock().millis() - pin.createdMs();
             if (ageMs > Math.max(OLD_PIN_MS, config.historyMs())) {
                 notices.add(StatusCode.BACKUP_PIN_OLD.of(pin.name(), TimeUnit.MILLISECONDS.toDays(ageMs)));
             }
             if (!checkedPins.containsKey(pin)) {
-                checkedPins.put(pin, ObjectCheck.firstMissing(store, pin.path()));
+                checkedPins.put(pin, Companions.firstLoss(store, pin));
             }
             Optional<BucketException> loss = checkedPins.getOrDefault(pin, Optional.empty());
             if (loss.isPresent() && new Points(store).pins(prefix).contains(pin)) {

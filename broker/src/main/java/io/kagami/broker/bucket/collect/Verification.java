@@ -135,7 +135,9 @@ public final class Verification implements AutoCloseable {
                         run.object().key().path());
                 results.put(
                         request,
-                        earlier.containsKey(request) ? earlier.get(request) : damageOf(substitutes, partition, run));
+                        earlier.containsKey(request)
+                                ? earlier.get(request)
+                                : damageOf(reader, substitutes, partition, run));
             }
             if (runs.isEmpty() && layout.losses().isEmpty()) {
                 suspects.remove(partition);
@@ -210,7 +212,8 @@ public final class Verification implements AutoCloseable {
         }
     }
 
-    private List<Damage> damageOf(Substitutes substitutes, PartitionId partition, ChunkRef run) throws IOException {
+    static List<Damage> damageOf(BucketReader reader, Substitutes substitutes, PartitionId partition, ChunkRef run)
+            throws IOException {
         List<BucketReader.Piece> pieces;
         try {
             pieces = reader.pieces(partition, run);
@@ -230,7 +233,7 @@ public final class Verification implements AutoCloseable {
         return damage;
     }
 
-    private static Damage substitute(Substitutes substitutes, PartitionId partition, BucketReader.Loss loss)
+    static Damage substitute(Substitutes substitutes, PartitionId partition, BucketReader.Loss loss)
             throws IOException {
         long reached = substitutes.read(partition, loss, (piece, batches) -> {});
         return new Damage(

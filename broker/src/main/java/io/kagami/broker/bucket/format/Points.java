@@ -15,6 +15,8 @@ public record Points(ObjectStore store) {
     public static final Pattern PIN_NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
 
     private static final String PINS = "pins";
+    /** No name that a user can choose begins with it. */
+    private static final String COMPANION = "_for-";
 
     /**
      * A copy of a point, which never expires. Its key names the point, so that even a damaged pin tells what it protects.
@@ -24,6 +26,16 @@ public record Points(ObjectStore store) {
     public record Pin(String name, PointKey point, long createdMs) {
         public String path() {
             return pinPath(name, point);
+        }
+
+        /** Whether the cluster has added it, because its point has offsets that a pinned one has lost. */
+        public boolean isCompanion() {
+            return name.startsWith(COMPANION);
+        }
+
+        /** All pins of a point share their companions. */
+        public String companionName() {
+            return isCompanion() ? name : COMPANION + point.round();
         }
     }
 
@@ -89,6 +101,11 @@ public record Points(ObjectStore store) {
 
     public List<Pin> pins(String prefix) throws BucketException {
         return pins().stream().filter(pin -> pin.point.prefix().equals(prefix)).toList();
+    }
+
+    /** Without the companions. */
+    public List<Pin> userPins(String prefix) throws BucketException {
+        return pins(prefix).stream().filter(pin -> !pin.isCompanion()).toList();
     }
 
     private List<Pin> pinsOf(PointKey key) throws BucketException {

@@ -6,10 +6,13 @@ import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.broker.metadata.core.PartitionId;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -23,7 +26,10 @@ public final class Substitutes {
     private final BucketReader reader;
     private final Point point;
     private final Map<PointKey, Map<PartitionId, BucketHead>> cache = new LinkedHashMap<>(CACHED_POINTS, 0.75f, true);
+    private final Set<PointKey> donors = new LinkedHashSet<>();
     private List<PointKey> history;
+
+    private record Candidate(PointKey key, BucketHead head) {}
 
     public Substitutes(Points points, BucketReader reader, Point point) {
         this.points = points;
@@ -31,16 +37,36 @@ public final class Substitutes {
         this.point = point;
     }
 
+    /** Uses only these points. */
+    public synchronized Substitutes among(List<PointKey> keys) {
+        history = keys.stream()
+                .distinct()
+                .sorted(Comparator.comparingLong(PointKey::round))
+                .toList();
+        return this;
+    }
+
+    /** The points that have supplied batches since the last call. */
+    public synchronized List<PointKey> takeDonors() {
+        List<PointKey> taken = List.copyOf(donors);
+        donors.clear();
+        return taken;
+    }
+
     /** Passes on the batches from the start of the loss, without a gap, and returns the offset that they reach. */
     public long read(PartitionId partition, BucketReader.Loss loss, BucketReader.Sink sink) throws IOException {
         AtomicLong reached = new AtomicLong(loss.startOffset());
-        for (BucketHead other : candidates(partition, loss)) {
+        for (Candidate candidate : candidates(partition, loss)) {
+            BucketHead other = candidate.head;
             long to = Math.min(loss.endOffset(), other.endOffset());
             if (reached.get() < to && other.substitutes(point.head(partition), reached.get(), to)) {
                 try {
                     reader.read(partition, other, reached.get(), to, (piece, batches) -> {
                         sink.accept(piece, batches);
                         reached.set(piece.endOffset());
+                        synchronized (this) {
+                            donors.add(candidate.key);
+                        }
                     });
                 } catch (BucketException e) {
                     requireLoss(e);
@@ -50,12 +76,12 @@ public final class Substitutes {
         return reached.get();
     }
 
-    private synchronized List<BucketHead> candidates(PartitionId partition, BucketReader.Loss loss)
+    private synchronized List<Candidate> candidates(PartitionId partition, BucketReader.Loss loss)
             throws BucketException {
         if (history == null) {
             history = points.available(point.key().prefix());
         }
-        List<BucketHead> heads = new ArrayList<>();
+        List<Candidate> heads = new ArrayList<>();
         newest(partition, loss).ifPresent(heads::add);
         long round = ObjectKey.parse(loss.cause().key())
                 .map(ObjectKey::round)
@@ -64,23 +90,23 @@ public final class Substitutes {
                 history.stream().filter(key -> key.round() <= round).toList();
         // The point of the object's own round may need it already.
         for (PointKey key : before.subList(Math.max(0, before.size() - 2), before.size())) {
-            Optional.ofNullable(heads(key).get(partition)).ifPresent(heads::add);
+            Optional.ofNullable(heads(key).get(partition)).ifPresent(head -> heads.add(new Candidate(key, head)));
         }
         return heads;
     }
 
     /** A head that has ceased to have the range never has it again, which allows a binary search. */
-    private Optional<BucketHead> newest(PartitionId partition, BucketReader.Loss loss) throws BucketException {
+    private Optional<Candidate> newest(PartitionId partition, BucketReader.Loss loss) throws BucketException {
         List<PointKey> left = new ArrayList<>(history);
         left.removeIf(key -> key.round() <= point.key().round());
-        BucketHead found = null;
+        Candidate found = null;
         for (int at = left.size() - 1; !left.isEmpty(); at = left.size() / 2) {
             Map<PartitionId, BucketHead> heads = heads(left.get(at));
             BucketHead head = heads.get(partition);
             if (heads.isEmpty()) {
                 left.remove(at);
             } else if (head != null && head.substitutes(point.head(partition), loss.startOffset(), loss.endOffset())) {
-                found = head;
+                found = new Candidate(left.get(at), head);
                 left = left.subList(at + 1, left.size());
             } else {
                 left = left.subList(0, at);

@@ -64,6 +64,10 @@ final class DeleteCommand implements BucketCommand.Subcommand {
         }
         Deletions deletions = new Deletions(session.store());
         deletions.delete(points.stream().map(PointKey::path).toList());
+        deletions.delete(session.points().pins(prefix).stream()
+                .filter(Points.Pin::isCompanion)
+                .map(Points.Pin::path)
+                .toList());
         deletions.requireAll();
         requireUnpinned(session, " Its other points are deleted.");
         deletions.deleteData(prefix, Long.MAX_VALUE, any -> true);
@@ -95,7 +99,7 @@ final class DeleteCommand implements BucketCommand.Subcommand {
     }
 
     private void requireUnpinned(BucketSession session, String state) throws BucketException {
-        List<Points.Pin> pins = session.points().pins(prefix);
+        List<Points.Pin> pins = session.points().userPins(prefix);
         if (!pins.isEmpty()) {
             throw new CommandRefused(
                     "The cluster is pinned by " + Texts.named(pins, pin -> Printable.of(pin.name())) + "." + state

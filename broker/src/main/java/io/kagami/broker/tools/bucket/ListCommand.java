@@ -77,7 +77,7 @@ final class ListCommand implements BucketCommand.Subcommand {
             lines.add("  Incomplete: " + Report.count(points.size() - complete.size(), "point")
                     + (newest.complete() ? "" : ", the newest " + age(newest)));
         }
-        List<Points.Pin> pins = session.points().pins(newest.prefix());
+        List<Points.Pin> pins = session.points().userPins(newest.prefix());
         pins.forEach(pin -> lines.add("  Pin " + Printable.of(pin.name()) + ": "
                 + Times.format(pin.point().timeMs())));
         lines.add("");

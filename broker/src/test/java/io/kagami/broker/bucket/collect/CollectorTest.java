@@ -113,6 +113,45 @@ class CollectorTest {
         assertThat(collect()).isPositive();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aPinKeepsTheReplacementsOfItsLostObjects(boolean missing) throws IOException {
+        String chunk = history.chunk(0, 5);
+        Point pinned = points.read(history.point(true));
+        points.pin("p", pinned);
+        for (int loss = 0; loss < 2; loss++) {
+            if (missing) {
+                store.objects.remove(chunk);
+            } else {
+                store.objects.get(chunk)[30] ^= 1;
+            }
+            assertThat(Companions.firstLoss(store, points.userPins("a").get(0)).isPresent())
+                    .isEqualTo(missing);
+            chunk = history.chunk(0, 5);
+            for (int round = 0; round < HISTORY + 5; round++) {
+                history.run(1, true);
+                collect();
+            }
+        }
+        points.pin("moved", pinned);
+        points.unpin("p");
+        history.run(200, true);
+        collect();
+
+        try (Verification verification = new Verification(store, bytes -> {})) {
+            assertThat(verification.check(points.pinned("moved")))
+                    .isNotEmpty()
+                    .allMatch(Verification.Damage::substituted);
+        }
+        assertThat(points.pins()).hasSize(3);
+        assertThat(points.userPins("a")).map(Points.Pin::point).containsExactly(pinned.key());
+        assertThat(Companions.firstLoss(store, points.userPins("a").get(0))).isEmpty();
+        points.unpin("moved");
+        collect();
+        assertThat(points.pins()).isEmpty();
+        assertThat(store.objects).doesNotContainKey(chunk);
+    }
+
     @Test
     void deletesTheSameWithLittleMemory() throws IOException {
         history.run(100, true);
