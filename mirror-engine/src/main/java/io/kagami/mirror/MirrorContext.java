@@ -111,6 +111,14 @@ public sealed class MirrorContext permits LeaderContext {
     }
 
     /** The offset up to which a failover would restore handed-over records, or -1. */
+    public long restorableOffset(MirrorPartition partition) {
+        return pushes().retained()
+                .pending(partition)
+                .map(CopyBack::restorableOffset)
+                .orElse(-1L);
+    }
+
+    /** The end of the handed-over records that are being copied back, or -1. */
     public long handedOverOffset(MirrorPartition partition) {
         return pushes().retained().pending(partition).map(CopyBack::endOffset).orElse(-1L);
     }

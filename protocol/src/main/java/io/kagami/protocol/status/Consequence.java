@@ -55,6 +55,7 @@ public enum Consequence {
                     RECORDS_LEFT_OUT,
                     PARTITIONS_LEFT_OUT,
                     HANDOVER_NOT_RESTORED,
+                    HANDOVER_NOT_IN_POINT,
                     CHANGELOGS_INCOMPLETE,
                     CHANGELOGS_UNKNOWN -> LOSES;
             case PARTITIONS_NOT_COVERED,

@@ -929,6 +929,10 @@ public enum StatusCode {
             Remedy.TAKE_BACK),
     HANDOVER_NOT_RESTORED(
             "handed-over records that were not copied back cannot be read for partition {partitions}; after a failover, those nodes keep what they have as salvage files"),
+    HANDOVER_NOT_IN_POINT(
+            "the recovered point lacks handed-over records of partition {partitions}, which had not been copied back, so a failover cannot restore them;"
+                    + " to get them, recover a point from before the handover",
+            Remedy.FORCE),
     HANDOVER_RETAINS_NOTHING(
             "not all nodes are upgraded, so the target has the only copy of the pushed records until they are copied back"),
     HANDOVER_NO_STATUS("the partition leaders have not reported yet"),

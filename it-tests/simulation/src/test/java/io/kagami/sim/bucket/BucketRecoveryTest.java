@@ -15,8 +15,11 @@ import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.log.LogDirectories;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.align.CopyBack;
 import io.kagami.mirror.core.role.TopicRole;
+import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.StopForecast;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.fault.Faults;
 import io.kagami.sim.mirror.Applications;
@@ -200,7 +203,7 @@ class BucketRecoveryTest {
     }
 
     @Test
-    void recordsThatAHandoverHasNotCopiedBackAreInTheLedger() {
+    void recordsThatAHandoverHasNotCopiedBackAreReportedAsLost() {
         simulate(1, () -> {
             ok(mirror.operator.drain("all", 60_000));
             mirror.applications.produce("logs", 0);
@@ -213,7 +216,35 @@ class BucketRecoveryTest {
                     () -> mirror.topic("logs").partition(0).mirroring().copiesBack());
             mirror.source.stopAll();
             Recovered copy = newNode().open(lastPoint());
-            failOver(copy, "logs", Permit.FORCE);
+            CopyBack handedOver = topic(copy, "logs").partition(0).mirroring().copyBack();
+            long lost = handedOver.endOffset() - 10;
+            mirror.operator.via(copy.node, () -> {
+                assertThat(TargetWorld.refusal(mirror.operator.stop("logs")))
+                        .containsExactly(StatusCode.HANDOVER_NOT_IN_POINT);
+                var preview = ok(mirror.operator.stop("logs", Permit.FORCE, Permit.DRY_RUN));
+                StopForecast forecast =
+                        StopForecast.of(preview.topics().get(0).causes().get(0)).orElseThrow();
+                assertThat(forecast.findings()).containsOnlyKeys(StopForecast.DIFFERENCES);
+                assertThat(forecast.loss().records()).isPositive().isEqualTo(lost);
+
+                assertThat(ok(mirror.operator.stop("logs", Permit.FORCE))
+                                .topics()
+                                .get(0)
+                                .loss()
+                                .records())
+                        .isEqualTo(lost);
+                assertThat(mirror.operator.receipts())
+                        .filteredOn(Receipt::forced)
+                        .singleElement()
+                        .satisfies(receipt -> {
+                            assertThat(receipt.partitions().get(0).recordsBehind())
+                                    .isEqualTo(lost);
+                            assertThat(receipt.differenceCodes())
+                                    .map(Receipt.Difference::code)
+                                    .contains(StatusCode.HANDOVER_NOT_IN_POINT.name())
+                                    .doesNotContain(StatusCode.HANDOVER_NOT_RESTORED.name());
+                        });
+            });
             assertThat(count(copy, "logs")).isEqualTo(10);
             assertThat(copy.node.cluster().image().incidents().all())
                     .flatMap(Incident::partitions)

@@ -186,7 +186,9 @@ public final class Descriptions {
         Receipt receipt = receipts.of(topic);
         return receipt == null
                 ? FailoverLosses.of(
-                        parts, mirror::handedOverOffset, mirror.executor().nowMs())
+                        parts,
+                        mirror.pushes().retained()::pending,
+                        mirror.executor().nowMs())
                 : FailoverLosses.of(receipt);
     }
 

@@ -97,6 +97,9 @@ public final class Assessor {
         Map<String, Notice> refusals = new TreeMap<>();
         if (!options.drains() && !options.isForced()) {
             topics.forEach(topic -> StopRules.forceReason(topic, statuses.of(topic.name()), mirror::handedOverOffset)
+                    .map(reason -> reason.is(StatusCode.STOP_OF_COPY_BACK)
+                            ? notInPoint(topic, statuses).orElse(reason)
+                            : reason)
                     .ifPresent(reason -> refusals.put(topic.name(), reason)));
         }
         Function<Assessment, CompletionStage<T>> withGaps =
@@ -218,6 +221,7 @@ public final class Assessor {
             differences.add(StatusCode.RECORDS_LEFT_OUT.of(starts.summary(mirror.compacted(topic.name()))));
         }
         differences.addAll(notRestored(topic));
+        notInPoint(topic, statuses).ifPresent(differences::add);
         differences.addAll(cuts.differences(topic));
         for (Notice notice : syncs.differences(topic.name())) {
             if (!notice.is(StatusCode.OFFSETS_OUTDATED) && !notice.is(StatusCode.OFFSETS_NOT_SYNCED)) {
@@ -238,6 +242,28 @@ public final class Assessor {
         return differences;
     }
 
+    /** The handed-over records that the log lacks, and that only the nodes of the original cluster retained. */
+    private Optional<Notice> notInPoint(LocalTopic topic, StatusSnapshot statuses) {
+        Map<Integer, Long> ends = new TreeMap<>();
+        statuses.of(topic.name())
+                .forEach(part -> part.log().ifPresent(log -> ends.put(part.id().partition(), log.highWatermark())));
+        List<String> partitions = mirror.partitionsOf(topic).stream()
+                .flatMap(id -> mirror
+                        .pushes()
+                        .retained()
+                        .copyBack(id)
+                        .filter(copy -> copy.holders().isEmpty())
+                        .filter(copy -> copy.isPending()
+                                ? ends.getOrDefault(id.partition(), -1L) < copy.endOffset()
+                                : copy.stopId() == topic.desiredIndex() && copy.restoredOffset() < copy.endOffset())
+                        .map(copy -> id.partition() + " (up to offset " + (copy.endOffset() - 1) + ")")
+                        .stream())
+                .toList();
+        return partitions.isEmpty()
+                ? Optional.empty()
+                : Optional.of(StatusCode.HANDOVER_NOT_IN_POINT.of(Texts.some(partitions)));
+    }
+
     /** The handed-over records that the stop has not restored, or that a stop now could not. */
     private List<Notice> notRestored(LocalTopic topic) {
         Set<Integer> running = new HashSet<>(mirror.leadership().otherBrokers());
@@ -247,6 +273,7 @@ public final class Assessor {
                         .pushes()
                         .retained()
                         .copyBack(id)
+                        .filter(copy -> !copy.holders().isEmpty())
                         .filter(copy -> copy.isPending()
                                 ? Collections.disjoint(copy.holders(), running)
                                 : copy.stopId() == topic.desiredIndex() && copy.restoredOffset() < copy.endOffset())

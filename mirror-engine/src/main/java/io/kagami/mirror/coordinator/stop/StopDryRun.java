@@ -306,7 +306,7 @@ final class StopDryRun {
         boolean exact = complete && lags.stream().allMatch(lag -> lag >= 0);
         long lag = lags.stream().mapToLong(each -> Math.max(0, each)).sum();
         FailoverLoss known = FailoverLosses.of(
-                parts, mirror::handedOverOffset, mirror.executor().nowMs());
+                parts, mirror.pushes().retained()::pending, mirror.executor().nowMs());
         List<String> facts = new ArrayList<>();
         facts.add((drain ? "would become writable once it is drained; " : "would become writable; ")
                 + (exact ? "its lag is " + lag : "its lag is unknown" + ReceiptText.atLeast(known.records())));
@@ -354,7 +354,7 @@ final class StopDryRun {
         long retained = parts.stream()
                 .mapToLong(part -> Math.max(
                         0,
-                        mirror.handedOverOffset(part.id())
+                        mirror.restorableOffset(part.id())
                                 - Math.max(0, part.fetch().mirroredEnd())))
                 .sum();
         if (retained > 0 && !drain) {

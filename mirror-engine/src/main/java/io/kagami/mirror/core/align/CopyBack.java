@@ -11,7 +11,7 @@ import java.util.Optional;
 /**
  * The records of one partition that a handover has truncated, and that its replicas retain until they are copied back. A stop restores them.
  *
- * @param holders the nodes that retain them
+ * @param holders the nodes that retain them; none after a recovery from a bucket
  * @param stopId of the stop that has restored them, or 0
  * @param restoredOffset the log end offset after that, or -1
  */
@@ -44,6 +44,11 @@ public record CopyBack(
 
     public long endOffset() {
         return original.endOffset();
+    }
+
+    /** The offset up to which a stop would restore records, or -1. */
+    public long restorableOffset() {
+        return holders.isEmpty() ? -1 : endOffset();
     }
 
     public CopyBack inTargetEpoch(int epoch) {

@@ -252,7 +252,7 @@ public final class Coverage implements GroupSync.Listener {
                 topic.role().isPaused(),
                 part.log().map(log -> log.highWatermark()).orElse(-1L),
                 part.openTransaction(),
-                mirror.handedOverOffset(part.id()),
+                mirror.restorableOffset(part.id()),
                 completeAtMs < 0
                         ? -1
                         : completeAtMs + clock.getAsLong() - mirror.executor().nowMs());
