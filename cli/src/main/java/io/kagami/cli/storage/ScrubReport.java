@@ -32,6 +32,7 @@ final class ScrubReport {
 
     private List<MirrorFinding> findings() {
         return Stream.concat(nodes.values().stream().flatMap(node -> node.findings().stream()), losses.stream())
+                .distinct()
                 .toList();
     }
 

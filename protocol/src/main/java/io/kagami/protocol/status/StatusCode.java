@@ -628,6 +628,9 @@ public enum StatusCode {
     BACKUP_OBJECT_LOST(
             "the object {key} is missing or damaged, so the backup lacks offsets {firstOffset} to {lastOffset} of {log} until the leader has uploaded them again",
             Remedy.VERIFY_BACKUP),
+    BACKUP_HISTORY_DAMAGED(
+            "the bucket has lost objects such as {key}, so points from before {time} may be unrecoverable",
+            Remedy.VERIFY_BACKUP),
     BACKUP_NOT_AUDITED("the objects in the bucket could not be checked: {reason}", Remedy.SCRUB_BUCKET),
     BACKUP_NOT_COLLECTED(
             "expired objects cannot be deleted, so the bucket grows: {reason}", Remedy.CHECK_BUCKET_RIGHTS),

@@ -6,8 +6,10 @@ import io.kagami.broker.bucket.format.ChunkPages;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.bucket.upload.UploadCalls;
+import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.BucketHead;
+import io.kagami.broker.metadata.core.BucketRecord;
 import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.broker.metadata.core.ChunkList;
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -21,8 +23,10 @@ import io.kagami.log.clean.Pace;
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.StatusCode;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -50,16 +54,16 @@ final class Audit implements BackupScrub, ObjectCheck.Listener {
     private final Supplier<BucketState> state;
     private final Cluster cluster;
     private final NodeCalls calls;
-    private final long intervalMs;
+    private final BucketConfig config;
     private final LostRanges lost = new LostRanges();
     private volatile Optional<String> scrubFailure = Optional.empty();
 
-    Audit(ObjectStore store, Supplier<BucketState> state, Cluster cluster, NodeCalls calls, long intervalMs) {
+    Audit(ObjectStore store, Supplier<BucketState> state, Cluster cluster, NodeCalls calls, BucketConfig config) {
         this.store = store;
         this.state = state;
         this.cluster = cluster;
         this.calls = calls;
-        this.intervalMs = intervalMs;
+        this.config = config;
     }
 
     @Override
@@ -88,7 +92,9 @@ final class Audit implements BackupScrub, ObjectCheck.Listener {
     /** Asks for all ranges that have not healed, because a leader forgets the request with its leadership. */
     void requestUploads() throws BucketException {
         BucketState current = state.get();
-        for (Fault fault : lost.review(store, current::head)) {
+        List<Fault> faults = lost.review(store, current::head);
+        faults.stream().findFirst().ifPresent(this::record);
+        for (Fault fault : faults) {
             Use use = fault.use();
             cluster.image()
                     .partition(use.partition())
@@ -111,6 +117,15 @@ final class Audit implements BackupScrub, ObjectCheck.Listener {
         }
     }
 
+    private void record(Fault fault) {
+        cluster.propose(new BucketRecord.ObjectLost(new BucketState.Loss(
+                        fault.key(), Platform.current().wallClock().millis())))
+                .exceptionally(failure -> {
+                    LOG.warn("The loss of {} was not recorded: {}", fault.key().path(), Causes.rootMessage(failure));
+                    return null;
+                });
+    }
+
     @Override
     public void run(Position from, Pass pass) throws Pace.Stopped {
         Scan scan = new Scan(from, pass);
@@ -130,7 +145,7 @@ final class Audit implements BackupScrub, ObjectCheck.Listener {
                 }
             }
         }
-        for (long leftMs = Math.min(HEAL_MS_MAX, RETRY_MS + HEAL_INTERVALS * intervalMs);
+        for (long leftMs = Math.min(HEAL_MS_MAX, RETRY_MS + HEAL_INTERVALS * config.intervalMs());
                 leftMs > 0 && !lost.isEmpty();
                 leftMs -= POLL_MS) {
             pass.rest(POLL_MS);
@@ -224,6 +239,11 @@ final class Audit implements BackupScrub, ObjectCheck.Listener {
                                 fault.use().startOffset(),
                                 fault.use().endOffset() - 1,
                                 topic.name() + "-" + fault.use().partition().partition())))));
+        state.get()
+                .loss()
+                .filter(loss -> Math.abs(Platform.current().wallClock().millis() - loss.timeMs()) < config.historyMs())
+                .ifPresent(loss -> findings.add(Upkeep.warning(
+                        StatusCode.BACKUP_HISTORY_DAMAGED.of(loss.key().path(), Instant.ofEpochMilli(loss.timeMs())))));
         scrubFailure.ifPresent(reason -> findings.add(Upkeep.warning(StatusCode.BACKUP_NOT_AUDITED.of(reason))));
         return findings;
     }

@@ -97,7 +97,7 @@ public final class Upkeep implements AutoCloseable {
         this.store = store;
         this.config = config;
         this.cluster = cluster;
-        this.audit = new Audit(store, this::state, cluster, calls, config.intervalMs());
+        this.audit = new Audit(store, this::state, cluster, calls, config);
         this.repairReader = new RepairReader(store);
         long periodMs = Math.min(REQUEST_MS_MAX, config.intervalMs());
         requests.scheduleWithFixedDelay(this::requestUploads, periodMs, periodMs, TimeUnit.MILLISECONDS);

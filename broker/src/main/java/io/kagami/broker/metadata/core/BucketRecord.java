@@ -8,6 +8,7 @@ import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
 
 /** The steps of a backup round. Each names the current round, so the beginning of the next fences its coordinator. */
@@ -64,7 +65,7 @@ public sealed interface BucketRecord extends ClusterRecord {
                     change.index, change.bucket.progress().coordinator(), Outcome.RUNNING, 0, List.of(), 0, -1);
             change.bucket = target.equals(Target.NONE)
                     ? BucketState.NONE
-                    : new BucketState(target, first, change.index, Map.of(), List.of());
+                    : new BucketState(target, first, change.index, Map.of(), List.of(), Optional.empty());
         }
 
         @Override
@@ -189,6 +190,35 @@ public sealed interface BucketRecord extends ClusterRecord {
 
         static RoundEnded read(ByteReader in) {
             return new RoundEnded(in.int64(), Outcome.valueOf(in.string()), in.int64(), BucketState.readNotices(in));
+        }
+    }
+
+    /** Outlasts the repair of the heads, because older points still need the object. Any broker proposes it, in any round. */
+    record ObjectLost(BucketState.Loss loss) implements ClusterRecord {
+        @Override
+        public RecordType type() {
+            return RecordType.BUCKET_OBJECT_LOST;
+        }
+
+        @Override
+        public Refusal check(ClusterState state) {
+            return state.bucket().prefix().equals(loss.key().prefix())
+                    ? null
+                    : Refusal.of(Errors.INVALID_REQUEST, "the backup has begun anew");
+        }
+
+        @Override
+        public void apply(Change change) {
+            change.bucket = change.bucket.with(loss);
+        }
+
+        @Override
+        public void write(ByteWriter out) {
+            loss.write(out);
+        }
+
+        static ObjectLost read(ByteReader in) {
+            return new ObjectLost(BucketState.Loss.read(in));
         }
     }
 }

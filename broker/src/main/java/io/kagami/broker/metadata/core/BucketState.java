@@ -4,16 +4,24 @@ import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * What the metadata knows of the backup to a bucket. Outside {@link BucketRecord.HeadsCommitted}, heads only shrink.
  *
  * @param floor no object of a lower round can be added to a head
  * @param claims the last points that this cluster may have stored, oldest first
+ * @param loss the last object under this prefix that was found missing or damaged
  */
 public record BucketState(
-        Target target, Progress progress, long floor, Map<PartitionId, BucketHead> heads, List<Claim> claims) {
-    public static final BucketState NONE = new BucketState(Target.NONE, Progress.NONE, 0, Map.of(), List.of());
+        Target target,
+        Progress progress,
+        long floor,
+        Map<PartitionId, BucketHead> heads,
+        List<Claim> claims,
+        Optional<Loss> loss) {
+    public static final BucketState NONE =
+            new BucketState(Target.NONE, Progress.NONE, 0, Map.of(), List.of(), Optional.empty());
 
     static final int CLAIMS_MAX = 64;
 
@@ -64,6 +72,18 @@ public record BucketState(
     /** Identifies a point before it is stored. A point without a claim comes from a copy of this cluster. */
     public record Claim(long round, long nonce) {}
 
+    /** @param timeMs when a head still needed the object */
+    public record Loss(ObjectKey key, long timeMs) {
+        void write(ByteWriter out) {
+            key.write(out);
+            out.int64(timeMs);
+        }
+
+        static Loss read(ByteReader in) {
+            return new Loss(ObjectKey.read(in), in.int64());
+        }
+    }
+
     public BucketState {
         heads = chunked(heads);
         claims = List.copyOf(claims);
@@ -96,17 +116,21 @@ public record BucketState(
     }
 
     BucketState with(Progress next) {
-        return new BucketState(target, next, floor, heads, claims);
+        return new BucketState(target, next, floor, heads, claims, loss);
     }
 
     BucketState with(PartitionId partition, BucketHead head) {
-        return new BucketState(target, progress, floor, chunked(heads).with(partition, head), claims);
+        return new BucketState(target, progress, floor, chunked(heads).with(partition, head), claims, loss);
     }
 
     BucketState with(Claim claim, long nextFloor) {
         List<Claim> kept = new ArrayList<>(claims.subList(claims.size() < CLAIMS_MAX ? 0 : 1, claims.size()));
         kept.add(claim);
-        return new BucketState(target, progress, Math.max(floor, nextFloor), heads, kept);
+        return new BucketState(target, progress, Math.max(floor, nextFloor), heads, kept, loss);
+    }
+
+    BucketState with(Loss found) {
+        return new BucketState(target, progress, floor, heads, claims, Optional.of(found));
     }
 
     BucketState without(TopicImage topic) {
@@ -114,7 +138,7 @@ public record BucketState(
         for (int number = 0; number < topic.partitions(); number++) {
             kept = kept.without(new PartitionId(topic.id(), number));
         }
-        return new BucketState(target, progress, floor, kept, claims);
+        return new BucketState(target, progress, floor, kept, claims, loss);
     }
 
     BucketState truncated(PartitionId partition, Truncation truncation, long index) {
@@ -135,6 +159,7 @@ public record BucketState(
         out.int64(progress.storedRound).int64(progress.completeMs).int64(floor);
         ReplicationCodec.writeMap(out, heads, (partition, head) -> head.write(ReplicationCodec.write(out, partition)));
         out.list(claims, claim -> out.int64(claim.round).int64(claim.nonce));
+        out.list(loss.stream().toList(), found -> found.write(out));
     }
 
     static BucketState read(ByteReader in) {
@@ -150,7 +175,8 @@ public record BucketState(
                         in.int64()),
                 in.int64(),
                 ReplicationCodec.readMap(in, () -> ReplicationCodec.readId(in), () -> BucketHead.read(in)),
-                in.list(() -> new Claim(in.int64(), in.int64())));
+                in.list(() -> new Claim(in.int64(), in.int64())),
+                in.list(() -> Loss.read(in)).stream().findFirst());
     }
 
     static void writeNotices(ByteWriter out, List<Notice> notices) {

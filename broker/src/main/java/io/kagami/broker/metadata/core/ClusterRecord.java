@@ -13,6 +13,7 @@ public sealed interface ClusterRecord
                 ClusterRecord.ProducerIdsRaised,
                 TopicRecord,
                 BucketRecord,
+                BucketRecord.ObjectLost,
                 ConfigRecord,
                 MirrorRecord,
                 ForwardingSet,

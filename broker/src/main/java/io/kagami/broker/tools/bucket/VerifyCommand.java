@@ -207,9 +207,11 @@ final class VerifyCommand implements BucketCommand.Subcommand {
             lines.add("A point with lost objects depends on other points. If you pin it, pin an intact one too.");
         }
         if (states.containsValue(State.DAMAGED)) {
+            lines.add("A damaged point can be recovered in part, with --topics or --accept-loss.");
+        }
+        if (states.values().stream().reduce((older, newer) -> newer).orElse(State.INTACT) != State.INTACT) {
             lines.add(
-                    "If the cluster is running, kagami storage scrub uploads again what its replicas still have. Otherwise, recover another point,"
-                            + " or use --topics or --accept-loss.");
+                    "If the newest point has lost objects, kagami storage scrub makes a running cluster upload them again.");
         }
         return lines;
     }

@@ -126,7 +126,12 @@ final class UploadSite implements AutoCloseable {
     void markStarts() {
         var progress = new BucketState.Progress(++index, 1, BucketState.Outcome.RUNNING, 0, List.of(), 0, -1);
         state = new BucketState(
-                new BucketState.Target("file:/b", "c", 0, List.of()), progress, floor, heads, List.of());
+                new BucketState.Target("file:/b", "c", 0, List.of()),
+                progress,
+                floor,
+                heads,
+                List.of(),
+                Optional.empty());
         uploader.markStarts(index).toCompletableFuture().join();
     }
 

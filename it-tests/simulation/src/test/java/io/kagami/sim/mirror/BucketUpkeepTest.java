@@ -102,12 +102,19 @@ class BucketUpkeepTest extends PartitionScenarios {
 
     @Test
     void aMissingObjectIsFoundWithoutAScrubAndUploadedAgain() {
-        withBackup(3, 600_000, () -> {
+        withBackup(3, 60_000, () -> {
             String key = newestObject();
             bucket.lose(key);
             world.await("another object", 60_000, () -> !newestObject().equals(key));
             assertWhole(bucket.awaitPoint());
             poll("the end of the finding", () -> !reports(StatusCode.BACKUP_OBJECT_LOST));
+
+            world.world.nodes().forEach(node -> world.kill(node, false));
+            world.restartAll();
+            bucket.awaitPoint();
+            assertThat(reports(StatusCode.BACKUP_HISTORY_DAMAGED)).isTrue();
+            world.run(60_000);
+            scrub(0);
         });
     }
 
@@ -128,7 +135,9 @@ class BucketUpkeepTest extends PartitionScenarios {
             bucket.faults = call -> Result.SUCCESS;
             poll("the uploads", () -> !reports(StatusCode.BACKUP_OBJECT_LOST));
             assertWhole(bucket.awaitPoint());
-            scrub(0);
+            assertThat(scrub(1))
+                    .contains(StatusCode.BACKUP_HISTORY_DAMAGED.name())
+                    .doesNotContain(StatusCode.BACKUP_OBJECT_LOST.name());
         });
     }
 
