@@ -3,6 +3,7 @@ package io.kagami.broker.partition;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.log.LogView;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** A replica as the backup to a bucket sees it. Any thread; no method waits for the disk or the partition's loop. */
 public interface BackupSource {
@@ -45,6 +46,9 @@ public interface BackupSource {
     long hold(long fromOffset, long durationMs);
 
     void release();
+
+    /** Only for the transaction log. No write is acknowledged to its writer until the future completes, although the high watermark advances. */
+    void delayAcknowledgements(CompletableFuture<Void> until);
 
     /** Keeps all tombstones and transaction markers for this long from now. */
     void holdTombstones(long durationMs);

@@ -216,7 +216,7 @@ final class LocalPartition implements Replica {
 
     @Override
     public CompletionStage<Void> committed(int tenure, long endOffset, long timeoutMs) {
-        return role.committed(tenure, endOffset, timeoutMs);
+        return backup.acknowledged(role.committed(tenure, endOffset, timeoutMs));
     }
 
     @Override

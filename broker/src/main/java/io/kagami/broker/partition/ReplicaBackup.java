@@ -6,7 +6,10 @@ import io.kagami.log.LogView;
 import io.kagami.log.core.Removal.Reason;
 import io.kagami.protocol.platform.Platform;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.internals.Topic;
 
 /** Shows one replica to the backup, and keeps the backup's holds on it. They all expire, and yield to a full disk. Thread-safe. */
 final class ReplicaBackup implements BackupSource {
@@ -25,6 +28,8 @@ final class ReplicaBackup implements BackupSource {
     private volatile Lease records = Lease.NONE;
     private volatile Lease compaction = Lease.NONE;
     private volatile Lease tombstones = Lease.NONE;
+    /** Null if acknowledgements have never been delayed. */
+    private volatile CompletableFuture<Void> pause;
 
     ReplicaBackup(LocalPartition partition) {
         this.partition = partition;
@@ -103,6 +108,18 @@ final class ReplicaBackup implements BackupSource {
     @Override
     public void holdTombstones(long durationMs) {
         tombstones = Lease.of(0, durationMs);
+    }
+
+    @Override
+    public void delayAcknowledgements(CompletableFuture<Void> until) {
+        pause = until;
+    }
+
+    /** A pause also applies to the writes that are already waiting for their commit. */
+    CompletionStage<Void> acknowledged(CompletionStage<Void> committed) {
+        return topic().equals(Topic.TRANSACTION_STATE_TOPIC_NAME)
+                ? committed.thenCompose(done -> pause == null ? committed : pause)
+                : committed;
     }
 
     long heldRecords() {

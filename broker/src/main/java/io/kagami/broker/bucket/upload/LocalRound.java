@@ -20,6 +20,7 @@ import io.kagami.log.LogView;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.io.IOException;
@@ -46,6 +47,9 @@ final class LocalRound {
     private static final int PACKED_DIVISOR = 2;
 
     private static final int PACKED_BACKLOG_DIVISOR = 16;
+
+    /** The longest time for which transactions wait for the marks. */
+    private static final long PAUSE_MS = 2_000;
 
     /**
      * What all rounds share.
@@ -78,6 +82,10 @@ final class LocalRound {
 
     private final List<HeadUpdate> updates = new ArrayList<>();
     private final CompletableFuture<Void> done = new CompletableFuture<>();
+
+    /** Until it completes, no transaction begins or ends. The marked transaction log then tells the outcome of every marked record. */
+    private final CompletableFuture<Void> pause = Tasks.completeOnTimeout(new CompletableFuture<>(), null, PAUSE_MS);
+
     private long awaitableBytes;
     private boolean uploading;
     private boolean late;
@@ -104,6 +112,9 @@ final class LocalRound {
 
     void markStart(LedLog log) {
         BackupSource source = log.source;
+        if (isTransactionLog(log)) {
+            source.delayAcknowledgements(pause);
+        }
         // The view comes first, so that its start is not above the high watermark.
         LogView view = source.fault().isEmpty() ? source.view() : null;
         long committed = source.committedEnd();
@@ -123,9 +134,12 @@ final class LocalRound {
         open.put(log, new Mark(state, Math.max(bound, Math.max(view.replacedTo(), log.compactedTo)), log.keepsUp));
         log.keepsUp = false;
         log.readFailure = null;
-        // A transaction that this log shows as decided is then whole in the point, with its group offsets.
-        log.markedEnd = source.topic().equals(Topic.TRANSACTION_STATE_TOPIC_NAME) ? committed : -1;
+        log.markedEnd = isTransactionLog(log) ? committed : -1;
         context.chunks.offer(log);
+    }
+
+    private static boolean isTransactionLog(LedLog log) {
+        return log.source.topic().equals(Topic.TRANSACTION_STATE_TOPIC_NAME);
     }
 
     void markEnds(boolean internal) {
@@ -139,9 +153,11 @@ final class LocalRound {
     /** Completes when every log has its result. */
     CompletableFuture<Void> upload() {
         uploading = true;
+        boolean pauseExpired = !pause.complete(null);
         for (LedLog log : List.copyOf(open.keySet())) {
             Mark mark = open.get(log);
-            if (log.markedEnd < mark.log.highWatermark() || !log.isCurrent()) {
+            boolean overtaken = pauseExpired && isTransactionLog(log) && log.source.committedEnd() != log.markedEnd;
+            if (overtaken || log.markedEnd < mark.log.highWatermark() || !log.isCurrent()) {
                 finish(log, Optional.of(changed(log.source)));
             } else if (log.copy != null && log.copy.isUnchanged(log.markedEnd)) {
                 finish(log, Optional.empty());
@@ -328,6 +344,7 @@ final class LocalRound {
 
     /** Gives up the logs without a result, and releases their holds. */
     void end() {
+        pause.complete(null);
         for (LedLog log : List.copyOf(open.keySet())) {
             finish(log, Optional.of(StatusCode.BACKUP_UPLOAD_SLOW.of()));
         }

@@ -58,7 +58,7 @@ final class Download implements AutoCloseable {
 
     /** The calls for one partition do not overlap. */
     interface Target {
-        /** The buffer may be changed, but not kept. */
+        /** The buffer must not be kept. */
         void onBatches(PartitionId partition, ByteBuffer batches);
 
         /** No point has these offsets. */

@@ -50,7 +50,7 @@ final class LogRecovery implements AutoCloseable {
     private final ClusterState state;
     private final List<TopicImage> topics;
     private final boolean acceptLoss;
-    private final PointTransactions transactions;
+    private final PointTransactions transactions = new PointTransactions();
     private final Download download;
     private final Map<PartitionId, RecoveredLog> logs = new LinkedHashMap<>();
 
@@ -67,7 +67,6 @@ final class LogRecovery implements AutoCloseable {
         this.state = metadata.point();
         this.topics = metadata.topics();
         this.acceptLoss = acceptLoss;
-        this.transactions = new PointTransactions(state.clusterId(), point.key().timeMs());
         this.download = new Download(session.store(), point);
         behind.forEach(id -> this.behind.put(id, point.head(id).endOffset()));
     }
@@ -104,7 +103,7 @@ final class LogRecovery implements AutoCloseable {
                 }));
                 download.forEach(logs.values(), RecoveredLog::finish);
             }
-            if (!behind.isEmpty() || !damaged.isEmpty() || transactions.hasUndone()) {
+            if (!behind.isEmpty() || !damaged.isEmpty()) {
                 download.forEach(partitionsOf(OffsetsTopic.NAME), this::fitGroups);
             }
             deleteDamagedCuts();
@@ -205,16 +204,12 @@ final class LogRecovery implements AutoCloseable {
 
     private void fitGroups(PartitionId shard) {
         RecoveredOffsets offsets = new RecoveredOffsets(logs.get(shard));
-        for (RecoveredOffsets.Committed committed : offsets.load()) {
-            GroupRecord.Offset offset = committed.record();
+        for (GroupRecord.Offset offset : offsets.load()) {
             TopicImage topic = state.topics().get(offset.topic());
             PartitionId id = topic == null ? null : new PartitionId(topic.id(), offset.partition());
             RecoveredLog consumed = logs.get(id);
             if (consumed != null && isIncomplete(id)) {
                 offsets.clamp(offset, consumed);
-            }
-            if (consumed != null && committed.transactional()) {
-                transactions.onConsumed(id, consumed.view(), offset.value().offset());
             }
         }
     }

@@ -54,9 +54,6 @@ final class RecoveredLog {
                     GapPadding.of(endOffset, baseOffset, Math.max(0, log.view().lastEpoch()), open));
         }
         afterLoss = false;
-        if (!before.mirroring().readOnly()) {
-            transactions.undoLateCommits(id, batches);
-        }
         // The copy need not be clean below compactedTo, so the cleaner starts anew, and the removals stand for both
         // offsets.
         long removedEnd = Math.max(head.facts().removedEnd(), head.facts().compactedTo());

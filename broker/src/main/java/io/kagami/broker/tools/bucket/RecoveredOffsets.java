@@ -16,7 +16,7 @@ import java.util.function.BinaryOperator;
 
 /** The committed offsets in one recovered partition of {@code __consumer_offsets}. */
 final class RecoveredOffsets implements ShardLoad.Reader {
-    record Committed(Offset record, long logOffset, boolean transactional) {}
+    private record Committed(Offset record, long logOffset) {}
 
     private final RecoveredLog log;
     private final Map<Offset, Committed> current = new LinkedHashMap<>();
@@ -26,10 +26,11 @@ final class RecoveredOffsets implements ShardLoad.Reader {
         this.log = log;
     }
 
-    List<Committed> load() {
+    List<Offset> load() {
         new ShardLoad(log::view, this).readAll();
         return current.values().stream()
-                .filter(each -> each.record.value() != null)
+                .map(Committed::record)
+                .filter(offset -> offset.value() != null)
                 .toList();
     }
 
@@ -61,14 +62,14 @@ final class RecoveredOffsets implements ShardLoad.Reader {
         if (batch.transactional()) {
             open.add(batch.producerId(), offset, record.offset());
         } else {
-            put(new Committed(offset, record.offset(), false));
+            put(new Committed(offset, record.offset()));
         }
         return true;
     }
 
     @Override
     public void end(long producerId, boolean commit) {
-        open.end(producerId, commit).forEach(each -> put(new Committed((Offset) each.record(), each.offset(), true)));
+        open.end(producerId, commit).forEach(each -> put(new Committed((Offset) each.record(), each.offset())));
     }
 
     private void put(Committed next) {

@@ -24,9 +24,11 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** A real log whose writer is the test. It ignores all holds, so the uploader must notice what they would have prevented. */
 final class TestLog implements BackupSource {
+    volatile CompletableFuture<Void> pause;
     final PartitionLog log;
     private final PartitionId id;
     volatile Object disk = "disk";
@@ -170,6 +172,11 @@ final class TestLog implements BackupSource {
     public long hold(long fromOffset, long durationMs) {
         heldFrom = fromOffset;
         return committedEnd();
+    }
+
+    @Override
+    public void delayAcknowledgements(CompletableFuture<Void> until) {
+        pause = until;
     }
 
     @Override

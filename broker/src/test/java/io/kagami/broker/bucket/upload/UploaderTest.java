@@ -17,12 +17,14 @@ import io.kagami.protocol.status.StatusCode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -407,5 +409,16 @@ class UploaderTest {
         });
         assertCopied(log);
         assertThat(site.round().updates()).isEmpty();
+    }
+
+    @Test
+    void transactionsResumeWithoutTheCoordinatorAndTheRoundIsThenIncomplete() throws IOException {
+        log = site.newLog(Topic.TRANSACTION_STATE_TOPIC_NAME);
+        site.mark();
+        assertThat(log.pause).succeedsWithin(Duration.ofMinutes(1));
+        log.append(1, "decision");
+
+        assertBehind(site.upload(), StatusCode.BACKUP_TOPIC_CHANGED);
+        assertRoundCopies();
     }
 }

@@ -399,48 +399,34 @@ class RecoverBucketTest {
         run(StorageTool.FAILED, "--at", old.key().path());
     }
 
-    @Test
-    void aDecidedTransactionIsCompletedAndALaterOneIsUndone() throws IOException {
-        backup.append(backup.topic(TxnTopic.NAME), state(PRODUCER, 1, TxnPhase.PREPARE_COMMIT, 2));
+    @ParameterizedTest
+    @CsvSource({"0,0", "2,1"})
+    void aDecidedTransactionIsCompleted(int version, int markerEpoch) throws IOException {
+        backup.append(backup.topic(TxnTopic.NAME), state(PRODUCER, markerEpoch, TxnPhase.PREPARE_COMMIT, version));
         backup.append(backup.topic(OffsetsTopic.NAME), commit(inTransaction(PRODUCER, 0), 1));
         backup.append(backup.topic("early"), written(0));
-        backup.append(backup.topic("middle"), written(0), marker(PRODUCER, 1, true), written(1));
-        backup.append(
-                backup.topic("late"), written(0), marker(PRODUCER, 1, true), written(1), marker(PRODUCER, 2, true));
+        backup.append(backup.topic("late"), written(0), marker(PRODUCER, markerEpoch, true));
         backup.point();
+
         recover();
-        assertThat(Stream.of("early", "middle", "late").map(this::offsets)).containsOnly(List.of(0L));
+
+        assertThat(Stream.of("early", "late").map(this::offsets)).containsOnly(List.of(0L));
         assertThat(committed()).isEqualTo(1);
         assertThat(lost()).isEmpty();
         assertThat(metadata().topics()).doesNotContainKey(TxnTopic.NAME);
     }
 
-    @Test
-    void aKeptTransactionThatHasConsumedAnUndoneOneIsRecorded() throws IOException {
-        backup.append(
-                backup.topic(TxnTopic.NAME),
-                state(PRODUCER, 0, TxnPhase.ONGOING, 2),
-                state(PRODUCER + 1, 1, TxnPhase.COMPLETE_COMMIT, 2));
-        backup.append(orders, written(0), marker(PRODUCER, 1, true));
-        backup.append(
-                backup.topic(OffsetsTopic.NAME),
-                commit(inTransaction(PRODUCER + 1, 0), 1),
-                marker(PRODUCER + 1, 1, true));
-        backup.point();
-        recover();
-        assertThat(lost()).containsExactly("orders@-1");
-    }
-
     @ParameterizedTest
-    @CsvSource({"0,1", "600000,0"})
-    void aCommitOfTheOldProtocolIsUnprovenWhileItIsRecent(long ageMs, int entries) throws IOException {
-        backup.append(backup.topic(TxnTopic.NAME), state(PRODUCER, 0, TxnPhase.ONGOING, 0));
+    @ValueSource(booleans = {true, false})
+    void anUndecidedTransactionIsAbortedAndAnUnknownOneIsAlsoRecorded(boolean known) throws IOException {
+        backup.append(backup.topic(TxnTopic.NAME), state(known ? PRODUCER : PRODUCER + 1, 0, TxnPhase.ONGOING, 0));
         backup.append(orders, written(0), marker(PRODUCER, 0, true), written(0));
-        backup.nowMs += ageMs;
         backup.point();
+
         recover();
+
         assertThat(offsets("orders")).containsExactly(0L);
-        assertThat(lost()).hasSize(entries);
+        assertThat(lost()).isEqualTo(known ? List.of() : List.of("orders@2"));
     }
 
     @ParameterizedTest

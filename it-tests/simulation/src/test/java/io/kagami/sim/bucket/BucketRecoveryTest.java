@@ -1,9 +1,5 @@
 package io.kagami.sim.bucket;
 
-import static io.kagami.sim.mirror.Operator.ok;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
-
 import io.kagami.broker.bucket.format.BucketReader;
 import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.format.Points;
@@ -20,7 +16,6 @@ import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.StopForecast;
-import io.kagami.sim.client.Records;
 import io.kagami.sim.fault.Faults;
 import io.kagami.sim.mirror.Applications;
 import io.kagami.sim.mirror.MirrorWorld;
@@ -44,12 +39,14 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import static io.kagami.sim.mirror.Operator.ok;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 /** What applications get from a recovered node. The group bank reads orders, and writes debits and credits in transactions. */
 class BucketRecoveryTest {
@@ -126,11 +123,7 @@ class BucketRecoveryTest {
     }
 
     private static int count(Applications clients, String topic) {
-        TopicPartition partition = new TopicPartition(topic, 0);
-        Records records = clients.records;
-        return clients.retry(() -> records.consume(
-                        partition, 0, records.offset(partition, Records.LATEST, IsolationLevel.READ_UNCOMMITTED)))
-                .size();
+        return clients.countCommitted(new TopicPartition(topic, 0));
     }
 
     private static TopicImage topic(Recovered copy, String name) {

@@ -10,6 +10,7 @@ import io.kagami.sim.world.World;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
@@ -95,6 +96,16 @@ public final class Applications {
     public Transaction begin(
             String id, String topic, int partition, Compression codec, Supplier<SimpleRecord[]> batch) {
         InitProducerIdResponseData producer = initialize(id);
+        addPartitions(id, producer, topic, List.of(partition));
+        long offset = retry(() -> records.produce(
+                new TopicPartition(topic, partition),
+                id,
+                MemoryRecords.withTransactionalRecords(
+                        codec, producer.producerId(), producer.producerEpoch(), 0, batch.get())));
+        return new Transaction(id, producer.producerId(), producer.producerEpoch(), offset);
+    }
+
+    public void addPartitions(String id, InitProducerIdResponseData producer, String topic, List<Integer> partitions) {
         var add = new AddPartitionsToTxnRequestData()
                 .setV3AndBelowTransactionalId(id)
                 .setV3AndBelowProducerId(producer.producerId())
@@ -102,7 +113,7 @@ public final class Applications {
         add.v3AndBelowTopics()
                 .add(new AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic()
                         .setName(topic)
-                        .setPartitions(List.of(partition)));
+                        .setPartitions(partitions));
         retry(() -> checked(
                 client.send(
                                 client.coordinator((byte) 1, id),
@@ -112,15 +123,16 @@ public final class Applications {
                         .resultsByTopicV3AndBelow()
                         .find(topic)
                         .resultsByPartition()
-                        .find(partition)
+                        .find(partitions.get(0))
                         .partitionErrorCode(),
                 id));
-        long offset = retry(() -> records.produce(
-                new TopicPartition(topic, partition),
-                id,
-                MemoryRecords.withTransactionalRecords(
-                        codec, producer.producerId(), producer.producerEpoch(), 0, batch.get())));
-        return new Transaction(id, producer.producerId(), producer.producerEpoch(), offset);
+    }
+
+    /** The records that a read_committed consumer gets up to the log end. */
+    public int countCommitted(TopicPartition partition) {
+        return retry(() -> records.consume(
+                        partition, 0, records.offset(partition, Records.LATEST, IsolationLevel.READ_UNCOMMITTED)))
+                .size();
     }
 
     public void end(Transaction open, boolean commit) {

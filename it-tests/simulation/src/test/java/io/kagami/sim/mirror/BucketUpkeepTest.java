@@ -103,6 +103,8 @@ class BucketUpkeepTest extends PartitionScenarios {
     @Test
     void aMissingObjectIsFoundWithoutAScrubAndUploadedAgain() {
         withBackup(3, 60_000, () -> {
+            // A pack could be replaced by a chunk before it is missed.
+            world.run(40_000);
             String key = newestObject();
             bucket.lose(key);
             world.await("another object", 60_000, () -> !newestObject().equals(key));
