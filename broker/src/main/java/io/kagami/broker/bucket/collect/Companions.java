@@ -26,7 +26,7 @@ import java.util.function.Predicate;
  *
  * @param pins all of one cluster
  */
-record Companions(ObjectStore store, List<Points.Pin> pins) {
+public record Companions(ObjectStore store, List<Points.Pin> pins) {
     /** The companions that no pin needs any more. */
     List<Points.Pin> orphans() {
         return pins.stream()
@@ -64,7 +64,7 @@ record Companions(ObjectStore store, List<Points.Pin> pins) {
     }
 
     /** The first missing object of the pin whose offsets no other point has. */
-    static Optional<BucketException> firstLoss(ObjectStore store, Points.Pin pin) throws BucketException {
+    public static Optional<BucketException> firstLoss(ObjectStore store, Points.Pin pin) throws BucketException {
         try {
             Point point = Point.load(store, pin.path());
             BucketReader reader = new BucketReader(store);

@@ -28,7 +28,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 
 /** Finds the lost objects of heads: the missing ones by a listing, or also the damaged ones by reading them. */
-public final class ObjectCheck {
+final class ObjectCheck {
     interface Listener {
         void onFault(Fault fault) throws BucketException;
 
@@ -41,7 +41,7 @@ public final class ObjectCheck {
     private ObjectCheck() {}
 
     /** Loads a point or a pin, and looks for its objects in a listing. */
-    public static Optional<BucketException> firstMissing(ObjectStore store, String path) throws BucketException {
+    static Optional<BucketException> firstMissing(ObjectStore store, String path) throws BucketException {
         AtomicReference<BucketException> first = new AtomicReference<>();
         try {
             Point point = Point.load(store, path);

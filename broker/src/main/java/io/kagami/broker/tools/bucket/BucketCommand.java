@@ -1,6 +1,7 @@
 package io.kagami.broker.tools.bucket;
 
 import io.kagami.broker.ConfigFault;
+import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.bucket.store.ObjectStores;
 import io.kagami.broker.config.BucketConfig;
@@ -64,6 +65,9 @@ public final class BucketCommand {
             Subcommand command = parse(name, options, args);
             try (BucketSession session = new BucketSession(options, stores, disk, out, err)) {
                 return command.run(session);
+            } catch (BucketException e) {
+                throw new CommandRefused(
+                        options.bucket().url() + ": " + e.notice().text());
             }
         } catch (CommandRefused e) {
             err.println("kagami: " + e.getMessage());

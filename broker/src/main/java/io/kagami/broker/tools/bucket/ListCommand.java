@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiPredicate;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -23,7 +24,6 @@ import picocli.CommandLine.Option;
 final class ListCommand implements BucketCommand.Subcommand {
     private static final int PERIODS_SHOWN = 10;
     private static final int NAMES_SHOWN = 5;
-    private static final int GAP_INTERVALS = 4;
 
     @Option(names = "--all")
     private boolean all;
@@ -65,9 +65,7 @@ final class ListCommand implements BucketCommand.Subcommand {
         if (all) {
             points.forEach(point -> lines.add("  " + Times.format(point.timeMs()) + "  " + Printable.of(point.path())));
         } else {
-            addPeriods(
-                    complete,
-                    GAP_INTERVALS * Report.intervalMs(points, session.config().intervalMs()));
+            addPeriods(complete, Report.gapless(points, session.config().intervalMs()));
         }
         lines.add(
                 complete.isEmpty()
@@ -113,9 +111,8 @@ final class ListCommand implements BucketCommand.Subcommand {
         }
     }
 
-    private void addPeriods(List<PointKey> complete, long gapMs) {
-        List<List<PointKey>> periods =
-                Report.runs(complete, (older, newer) -> Math.abs(newer.timeMs() - older.timeMs()) <= gapMs);
+    private void addPeriods(List<PointKey> complete, BiPredicate<PointKey, PointKey> gapless) {
+        List<List<PointKey>> periods = Report.runs(complete, gapless);
         int merged = periods.size() > PERIODS_SHOWN ? periods.size() - PERIODS_SHOWN + 1 : 0;
         if (merged > 0) {
             lines.add(Report.span(

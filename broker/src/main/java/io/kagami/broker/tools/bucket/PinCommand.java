@@ -1,6 +1,6 @@
 package io.kagami.broker.tools.bucket;
 
-import io.kagami.broker.bucket.collect.ObjectCheck;
+import io.kagami.broker.bucket.collect.Companions;
 import io.kagami.broker.bucket.format.Point;
 import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.format.Points;
@@ -85,7 +85,7 @@ final class PinCommand implements BucketCommand.Subcommand {
             throw e;
         }
         for (Points.Pin pin : session.points().pinsNamed(name)) {
-            Optional<BucketException> loss = ObjectCheck.firstMissing(session.store(), pin.path());
+            Optional<BucketException> loss = Companions.firstLoss(session.store(), pin);
             if (loss.isPresent()) {
                 throw new CommandRefused("The pin " + name + " is stored, but "
                         + Printable.of(loss.get().key()) + " is missing or damaged. Check the point with"

@@ -15,6 +15,8 @@ import picocli.CommandLine.Option;
 
 /** Prints a subcommand's result as text, or with {@code --json} as one object. */
 final class Report {
+    private static final int GAP_INTERVALS = 4;
+
     @Option(names = "--json")
     private boolean json;
 
@@ -56,6 +58,12 @@ final class Report {
             previous = point;
         }
         return runs;
+    }
+
+    /** Whether two of these points belong to one period. */
+    static BiPredicate<PointKey, PointKey> gapless(List<PointKey> points, long defaultIntervalMs) {
+        long gapMs = GAP_INTERVALS * intervalMs(points, defaultIntervalMs);
+        return (older, newer) -> Math.abs(newer.timeMs() - older.timeMs()) <= gapMs;
     }
 
     static String span(List<PointKey> run) {

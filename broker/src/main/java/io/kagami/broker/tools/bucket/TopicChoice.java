@@ -6,7 +6,6 @@ import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.transaction.TxnTopic;
-import io.kagami.mirror.Texts;
 import io.kagami.protocol.PatternList;
 import io.kagami.protocol.Printable;
 import java.util.List;
@@ -19,6 +18,8 @@ import java.util.regex.PatternSyntaxException;
 
 /** The topics that {@code --topics} selects. The internal ones are always needed. */
 final class TopicChoice {
+    private static final int NAMES_SHOWN = 50;
+
     private final List<Pattern> patterns;
 
     TopicChoice(List<String> arguments) {
@@ -51,11 +52,15 @@ final class TopicChoice {
         SortedMap<String, TopicImage> all = new TreeMap<>(state.topics());
         for (Pattern pattern : patterns) {
             if (all.keySet().stream().noneMatch(pattern.asMatchPredicate())) {
-                throw new CommandRefused(
-                        "No topic of the point matches " + Printable.of(pattern.pattern()) + ". Its topics are: "
-                                + Texts.some(all.keySet().stream()
+                throw new CommandRefused("No topic of the point matches " + Printable.of(pattern.pattern())
+                        + ". Its topics are: "
+                        + Printable.list(
+                                all.keySet().stream()
                                         .filter(name -> !OwnTopics.contains(name))
-                                        .toList()) + ". For a deleted topic, choose an earlier point with --at.");
+                                        .toList(),
+                                Printable::of,
+                                NAMES_SHOWN)
+                        + ". For a deleted topic, choose an earlier point with --at.");
             }
         }
         all.remove(TxnTopic.NAME);

@@ -21,6 +21,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiPredicate;
 import org.apache.kafka.common.Uuid;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -87,7 +88,7 @@ final class VerifyCommand implements BucketCommand.Subcommand {
                         "lostObjects",
                                 lost.values().stream().map(LostObject::json).toList(),
                         "points", states.keySet().stream().map(this::json).toList()),
-                lines(prefix, newest));
+                lines(prefix, newest, Report.gapless(keys, session.config().intervalMs())));
         return passed ? StorageTool.OK : StorageTool.FAILED;
     }
 
@@ -181,11 +182,12 @@ final class VerifyCommand implements BucketCommand.Subcommand {
         return json;
     }
 
-    private List<String> lines(String prefix, Optional<PointKey> newest) {
+    private List<String> lines(String prefix, Optional<PointKey> newest, BiPredicate<PointKey, PointKey> gapless) {
         List<String> lines = new ArrayList<>(List.of("Cluster " + Printable.of(prefix)));
         addSome(
                 lines,
-                Report.runs(states.keySet(), (older, newer) -> states.get(older) == states.get(newer)).stream()
+                Report.runs(states.keySet(), gapless.and((older, newer) -> states.get(older) == states.get(newer)))
+                        .stream()
                         .map(this::line)
                         .toList());
         if (!lost.isEmpty()) {
@@ -203,9 +205,6 @@ final class VerifyCommand implements BucketCommand.Subcommand {
                         states.isEmpty()
                                 ? "The points have expired meanwhile. Pin one, and verify that."
                                 : "None of these points can be recovered whole."));
-        if (states.containsValue(State.SUBSTITUTED)) {
-            lines.add("A point with lost objects depends on other points. If you pin it, pin an intact one too.");
-        }
         if (states.containsValue(State.DAMAGED)) {
             lines.add("A damaged point can be recovered in part, with --topics or --accept-loss.");
         }

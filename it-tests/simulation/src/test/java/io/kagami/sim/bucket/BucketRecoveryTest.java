@@ -1,5 +1,9 @@
 package io.kagami.sim.bucket;
 
+import static io.kagami.sim.mirror.Operator.ok;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+
 import io.kagami.broker.bucket.format.BucketReader;
 import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.format.Points;
@@ -44,9 +48,6 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import static io.kagami.sim.mirror.Operator.ok;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 
 /** What applications get from a recovered node. The group bank reads orders, and writes debits and credits in transactions. */
 class BucketRecoveryTest {
