@@ -17,7 +17,9 @@ import io.kagami.broker.partition.PartitionTable;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** The backup on one broker. Neither its start nor its shutdown waits for the bucket. Thread-safe. */
 public final class Backup implements AutoCloseable {
@@ -33,6 +35,7 @@ public final class Backup implements AutoCloseable {
             PartitionTable partitions,
             NodeCalls calls,
             MirrorCredentials credentials,
+            Supplier<Map<String, String>> topicDefaults,
             InstantSource clock) {
         store = config.map(ObjectStores::open);
         uploader = store.map(opened -> Uploader.of(partitions, cluster::image, opened, config.orElseThrow()));
@@ -41,7 +44,12 @@ public final class Backup implements AutoCloseable {
         calls.serve(AccessCalls.class, key -> access);
         upkeep = store.map(opened -> new Upkeep(opened, config.orElseThrow(), cluster, calls));
         rounds = new RoundLoop(
-                cluster, calls, access, clock, prefix -> upkeep.ifPresent(local -> local.onRound(prefix)));
+                cluster,
+                calls,
+                access,
+                clock,
+                topicDefaults,
+                prefix -> upkeep.ifPresent(local -> local.onRound(prefix)));
     }
 
     /** Empty if neither this broker nor its cluster has a bucket. */

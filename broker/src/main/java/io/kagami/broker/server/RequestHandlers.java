@@ -384,6 +384,7 @@ public final class RequestHandlers {
                         partitions,
                         calls,
                         credentials,
+                        () -> node.live().now().topicDefaults(),
                         node.clocks().wall()));
         if (config.cluster().broker()) {
             findings.add(backup::findings);

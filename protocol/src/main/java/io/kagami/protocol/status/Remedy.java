@@ -154,7 +154,8 @@ public enum Remedy {
     REVIEW_RECOVERY_FILE(
             "Unless another replica or the source had these records, the file is their last copy. Review it, and then move it out of the log directory"),
     FIX_DISK_AND_SCRUB("Check the node's disk and its log, and then run `kagami storage scrub`"),
-    FIX_BACKUP("The other findings about the backup name the cause. Mirroring and failovers do not depend on it"),
+    FIX_BACKUP(
+            "If that persists, the other findings about the backup name the cause. Mirroring and failovers do not depend on it"),
     ALIGN_BUCKET_URL(
             "Give all brokers the same bucket.url. The backup moves when most of them have a new one, and ends when none has any"),
     SHARE_BUCKET("Mount the same directory on all brokers, or give them the same bucket.endpoint"),

@@ -29,6 +29,7 @@ import java.util.zip.InflaterInputStream;
  * @param behind the partitions whose heads are older than the point, each with the name of its status code
  * @param metadata a snapshot without secrets
  * @param secrets sealed with the key file; may be empty
+ * @param topicDefaults the coordinator's, by topic config key; they include those of its server file
  */
 public record Point(
         PointKey key,
@@ -36,7 +37,8 @@ public record Point(
         Map<PartitionId, BucketHead> heads,
         Map<PartitionId, String> behind,
         ByteBuffer metadata,
-        ByteBuffer secrets) {
+        ByteBuffer secrets,
+        Map<String, String> topicDefaults) {
     public BucketHead head(PartitionId partition) {
         return heads.getOrDefault(partition, BucketHead.NONE);
     }
@@ -75,7 +77,7 @@ public record Point(
         out.string(key.path()).int64(floor);
         writeTable(out, heads, head -> head.write(out));
         writeTable(out, behind, out::string);
-        out.bytes(metadata).bytes(secrets);
+        out.bytes(metadata).bytes(secrets).strings(topicDefaults);
     }
 
     private static Point read(ByteReader in) {
@@ -86,7 +88,8 @@ public record Point(
                 readTable(in, BucketHead::read),
                 readTable(in, ByteReader::string),
                 in.bytes(),
-                in.bytes());
+                in.bytes(),
+                in.strings());
     }
 
     private static <T> void writeTable(ByteWriter out, Map<PartitionId, T> table, Consumer<T> writeValue) {

@@ -34,6 +34,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,6 +66,7 @@ final class Round {
     private final NodeCalls calls;
     private final BucketAccess access;
     private final InstantSource clock;
+    private final Supplier<Map<String, String>> topicDefaults;
     private final Consumer<String> onOwned;
     private final Random random = Platform.current().newRandom();
     private final Set<Integer> members = new TreeSet<>();
@@ -74,11 +76,18 @@ final class Round {
 
     private long timeMs;
 
-    Round(Cluster cluster, NodeCalls calls, BucketAccess access, InstantSource clock, Consumer<String> onOwned) {
+    Round(
+            Cluster cluster,
+            NodeCalls calls,
+            BucketAccess access,
+            InstantSource clock,
+            Supplier<Map<String, String>> topicDefaults,
+            Consumer<String> onOwned) {
         this.cluster = cluster;
         this.calls = calls;
         this.access = access;
         this.clock = clock;
+        this.topicDefaults = topicDefaults;
         this.onOwned = onOwned;
     }
 
@@ -126,7 +135,10 @@ final class Round {
         BucketState committed = commit(draft, uploads, nonce);
         PointState.Sealed state = PointState.seal((ClusterState) image, access.credentials());
         Point point = draft.point(
-                new PointKey(committed.prefix(), round, timeMs, nonce, draft.isComplete()), committed.floor(), state);
+                new PointKey(committed.prefix(), round, timeMs, nonce, draft.isComplete()),
+                committed.floor(),
+                state,
+                topicDefaults.get());
         List<Notice> causes = new ArrayList<>(draft.causes(failures.values()));
         causes.addAll(keyProblems(state));
         Optional<Notice> lost = inspect(committed).lost();

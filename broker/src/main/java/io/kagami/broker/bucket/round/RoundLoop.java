@@ -8,10 +8,12 @@ import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.platform.Platform;
 import java.time.InstantSource;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +27,7 @@ public final class RoundLoop implements AutoCloseable {
     private final NodeCalls calls;
     private final BucketAccess access;
     private final InstantSource clock;
+    private final Supplier<Map<String, String>> topicDefaults;
     private final Turns turns;
     private final ScheduledExecutorService loop = Platform.current().newLoop("bucket-rounds");
     private final Consumer<String> onOwned;
@@ -33,11 +36,17 @@ public final class RoundLoop implements AutoCloseable {
 
     /** @param onOwned gets the prefix in each round of this broker that finds no foreign point under it */
     public RoundLoop(
-            Cluster cluster, NodeCalls calls, BucketAccess access, InstantSource clock, Consumer<String> onOwned) {
+            Cluster cluster,
+            NodeCalls calls,
+            BucketAccess access,
+            InstantSource clock,
+            Supplier<Map<String, String>> topicDefaults,
+            Consumer<String> onOwned) {
         this.cluster = cluster;
         this.calls = calls;
         this.access = access;
         this.clock = clock;
+        this.topicDefaults = topicDefaults;
         this.onOwned = onOwned;
         long intervalMs = BackupStatus.intervalOf(access.config());
         turns = new Turns(cluster.nodeId(), intervalMs);
@@ -80,7 +89,7 @@ public final class RoundLoop implements AutoCloseable {
             if (hasBucket(image)
                     && BackupStatus.suspension(image).isEmpty()
                     && turns.isDue(image.bucket().progress(), image.brokers(), nowMs(), clock.millis())) {
-                new Round(cluster, calls, access, clock, onOwned)
+                new Round(cluster, calls, access, clock, topicDefaults, onOwned)
                         .runAfter(image.bucket().round());
             }
         } catch (InterruptedException e) {

@@ -24,7 +24,7 @@ public sealed interface ConfigRecord extends ClusterRecord {
             change.assign(assignments -> assignments.settle(change.topic(id)));
         }
 
-        private static TopicImage withConfigs(TopicImage topic, Map<String, String> changes) {
+        static TopicImage withConfigs(TopicImage topic, Map<String, String> changes) {
             return new TopicImage(
                     topic.name(),
                     topic.id(),

@@ -30,6 +30,17 @@ public record PointRecovery(
      */
     public record Lost(String cause, Map<PartitionId, Long> fromOffsets) {}
 
+    /** Sets these configs on the clients' topics that have no value of their own. */
+    public PointRecovery withDefaults(Map<String, String> defaults) {
+        List<TopicImage> configured = new ArrayList<>();
+        for (TopicImage topic : topics) {
+            Map<String, String> unset = new HashMap<>(OwnTopics.contains(topic.name()) ? Map.of() : defaults);
+            unset.keySet().removeAll(topic.configs().keySet());
+            configured.add(ConfigRecord.TopicConfigChanged.withConfigs(topic, unset));
+        }
+        return new PointRecovery(point, pointMs, configured, clusterId, frozen);
+    }
+
     public static int leaderEpoch(PartitionImage before) {
         return Recovery.skip(before.leaderEpoch());
     }

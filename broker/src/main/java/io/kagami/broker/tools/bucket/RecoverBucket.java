@@ -86,14 +86,16 @@ final class RecoverBucket implements BucketCommand.Subcommand {
         Isolation.requireApart(config, state, session.points().clusters());
         String clusterId = Objects.requireNonNullElseGet(
                 config.clusterId(), () -> Platform.current().randomUuid().toString());
-        PointRecovery metadata =
-                new PointRecovery(state, point.key().timeMs(), selection.topics(state), clusterId, !takeOver);
+        Map<String, String> defaults = OriginalDefaults.differing(point.topicDefaults(), state, config.topicDefaults());
+        PointRecovery metadata = new PointRecovery(
+                        state, point.key().timeMs(), selection.topics(state), clusterId, !takeOver)
+                .withDefaults(defaults);
 
         requireComplete(choice, state, behind);
         RecoverReport report = new RecoverReport(session, config, metadata);
         try (LogRecovery logs = new LogRecovery(session, point, metadata, behind, acceptLoss)) {
             long bytes = logs.plan();
-            report.plan(bytes, opened.missing());
+            report.plan(bytes, opened.missing(), defaults);
             node.requireSpace(
                     bytes,
                     metadata.topics().stream().mapToInt(TopicImage::partitions).sum());

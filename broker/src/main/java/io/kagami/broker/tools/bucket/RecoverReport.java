@@ -14,11 +14,12 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.CommandText;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 
 /** Tells the operator how the recovered cluster differs from the original, and what to run next. */
 record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery metadata) {
-    void plan(long bytes, List<String> missingSecrets) {
+    void plan(long bytes, List<String> missingSecrets, Map<String, String> keptDefaults) {
         ClusterState point = metadata.point();
         List<String> chosen = topics(topic -> true);
         long all = point.topics().keySet().stream()
@@ -26,6 +27,9 @@ record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery m
                 .count();
         print(chosen.size() + " of " + all + " topics, " + Progress.size(bytes) + ": " + Texts.some(chosen));
         missingSecrets.forEach(secret -> print("Note: Set again: " + secret));
+        keptDefaults.forEach((key, value) -> print(
+                "Note: The server file has another default than the original, so topics without their own value get "
+                        + key + "=" + Printable.text(value)));
         note(
                 "These topics were being copied again, so their failover needs --force, and an earlier point may have more",
                 topics(topic -> topic.role().refill() != TopicRole.Refill.NONE));
@@ -60,11 +64,10 @@ record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery m
                 .forEach(lost -> print("Warning: " + lost.cause() + ", as the ledger records: "
                         + Texts.named(lost.fromOffsets().keySet(), id -> LogRecovery.nameOf(metadata.point(), id)
                                 .toString())));
-        print(
-                "Recovered as the cluster " + metadata.clusterId() + ", with one replica of each partition. "
-                        + (metadata.frozen()
-                                ? "It is frozen: it mirrors, deletes and uploads nothing."
-                                : "Mirroring and retention resume when it starts, with the topic defaults of its server file."));
+        print("Recovered as the cluster " + metadata.clusterId() + ", with one replica of each partition. "
+                + (metadata.frozen()
+                        ? "It is frozen: it mirrors, deletes and uploads nothing."
+                        : "Mirroring and retention resume when it starts."));
         // An override may be a secret.
         print(session.options().overrides.isEmpty() ? "Start it:" : "Start it, adding the same --override options:");
         print("  kagami server --config " + CommandText.quoted(session.options().config));

@@ -78,7 +78,14 @@ public final class StoredHistory {
     public PointKey point(boolean complete) throws BucketException {
         timeMs += INTERVAL_MS;
         PointKey key = new PointKey(prefix, round, timeMs, 7, complete);
-        new Point(key, round++, Map.of(PARTITION, head), Map.of(), metadata.duplicate(), ByteBuffer.allocate(0))
+        new Point(
+                        key,
+                        round++,
+                        Map.of(PARTITION, head),
+                        Map.of(),
+                        metadata.duplicate(),
+                        ByteBuffer.allocate(0),
+                        Map.of())
                 .store(store, key.path());
         return key;
     }

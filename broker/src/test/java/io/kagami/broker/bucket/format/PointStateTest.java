@@ -51,7 +51,7 @@ class PointStateTest {
     private static Point stored(PointState.Sealed state) throws BucketException {
         MemoryStore store = new MemoryStore();
         PointKey key = new PointKey("p", 1, 2, 3, true);
-        new Point(key, 0, Map.of(), Map.of(), state.metadata(), state.secrets()).store(store, key.path());
+        new Point(key, 0, Map.of(), Map.of(), state.metadata(), state.secrets(), Map.of()).store(store, key.path());
         Point point = Point.load(store, key.path());
         for (ByteBuffer part : List.of(point.metadata(), point.secrets())) {
             assertThat(StandardCharsets.ISO_8859_1.decode(part.duplicate()).toString())

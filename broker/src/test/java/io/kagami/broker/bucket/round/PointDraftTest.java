@@ -53,7 +53,8 @@ class PointDraftTest {
         return draft.point(
                 new PointKey("p", begun.index(), 0, 0, draft.isComplete()),
                 0,
-                new PointState.Sealed(none, none, Optional.empty()));
+                new PointState.Sealed(none, none, Optional.empty()),
+                Map.of());
     }
 
     @Test

@@ -133,7 +133,8 @@ final class HandmadeBackup {
                 Map.copyOf(heads),
                 Map.copyOf(behind),
                 sealed.metadata(),
-                sealed.secrets());
+                sealed.secrets(),
+                Map.of());
         point.store(store, point.key().path());
         nowMs += 30_000;
         return point;

@@ -20,6 +20,7 @@ import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.StopForecast;
+import io.kagami.sim.client.Records;
 import io.kagami.sim.fault.Faults;
 import io.kagami.sim.mirror.Applications;
 import io.kagami.sim.mirror.MirrorWorld;
@@ -43,6 +44,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
@@ -394,5 +396,27 @@ class BucketRecoveryTest {
         assertThat(TOPICS.stream().map(name -> count(copy, name))).containsExactly(11, 12, 12, 11);
         assertThat(copy.applications.committed("bank", "orders", 0)).isEqualTo(1);
         copy.node.kill();
+    }
+
+    @Test
+    void aTopicKeepsTheRetentionOfTheOriginalsServerFile() {
+        settings.put("log.retention.hours", "720");
+        simulate(1, () -> {
+            Applications clients = new Applications(world);
+            clients.admin.createTopic("plain", 1, 1, Map.of());
+            clients.admin.createTopic("brief", 1, 1, Map.of("retention.ms", "5000"));
+            List.of("plain", "brief").forEach(topic -> clients.produce(topic, 0));
+            PointKey point = lastPoint();
+            settings.putAll(Map.of("log.retention.ms", "1000", "log.retention.check.interval.ms", "1000"));
+
+            Recovered copy = newNode().open(point, "--take-over");
+            world.sleep(60_000);
+
+            assertThat(count(copy, "plain")).isEqualTo(1);
+            assertThat(topic(copy, "plain").configs()).isEqualTo(Map.of("retention.ms", "2592000000"));
+            assertThat(copy.applications.records.offset(
+                            new TopicPartition("brief", 0), Records.EARLIEST, IsolationLevel.READ_UNCOMMITTED))
+                    .isEqualTo(1);
+        });
     }
 }
