@@ -36,7 +36,8 @@ import java.util.stream.Stream;
  */
 final class NewNode implements AutoCloseable {
     private static final int JOURNAL_BYTES_MAX = 1 << 20;
-    private static final Pattern STATE_FILE = Pattern.compile("(.*-checkpoint.*|.*\\.raft|meta\\.properties)(\\.\\w+)*");
+    private static final Pattern STATE_FILE =
+            Pattern.compile("(.*-checkpoint.*|.*\\.raft|meta\\.properties)(\\.\\w+)*");
 
     /** For the files of an empty log. Indexes add one percent of the batches. */
     private static final long LOG_OVERHEAD_BYTES = 32 << 10;
