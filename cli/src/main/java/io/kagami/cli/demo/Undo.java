@@ -48,18 +48,14 @@ record Undo(Demo.Plan plan, Wire kafka, Wire standby, String mirror, Screen scre
     /** Creates a directory as the bucket, and returns the standby's settings for it. */
     static Map<String, String> createBucket(Demo.Plan plan) {
         try {
-            return Map.of(
-                    "bucket.url",
-                    Files.createDirectories(bucket(plan)).toUri().toString(),
-                    "bucket.interval.ms",
-                    "1000");
+            return Map.of("bucket.url", "file:" + Files.createDirectories(bucket(plan)), "bucket.interval.ms", "1000");
         } catch (IOException e) {
             throw new DemoFailed("Cannot create " + bucket(plan) + ": " + FileReason.of(e), e);
         }
     }
 
     private static Path bucket(Demo.Plan plan) {
-        return plan.dir().resolve("kagami").resolve("bucket");
+        return plan.dir().toAbsolutePath().resolve("kagami").resolve("bucket");
     }
 
     void run(Function<String, Wire> connect) {
@@ -133,11 +129,7 @@ record Undo(Demo.Plan plan, Wire kafka, Wire standby, String mirror, Screen scre
         Path config = dir.resolve("recover.properties");
         try {
             Files.createDirectories(dir);
-            Files.write(
-                    config,
-                    List.of(
-                            "log.dirs=" + dir.resolve("data"),
-                            "bucket.url=" + bucket(plan).toUri()));
+            Files.write(config, List.of("log.dirs=" + dir.resolve("data"), "bucket.url=file:" + bucket(plan)));
         } catch (IOException e) {
             throw new DemoFailed("Cannot write " + config + ": " + FileReason.of(e), e);
         }

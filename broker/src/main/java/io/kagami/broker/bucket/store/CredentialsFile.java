@@ -21,7 +21,7 @@ final class CredentialsFile {
     private static final int BYTES_MAX = 1 << 20;
     private static final String DEFAULT = "default";
     private static final Pattern PROFILE = Pattern.compile("\\[([^]]*)].*");
-    private static final Pattern SETTING = Pattern.compile("(\\w+)\\s*=\\s*(\\p{Graph}+)(\\s+[#;].*)?");
+    private static final Pattern SETTING = Pattern.compile("(\\w+)\\h*=\\h*([\"']?)(\\p{Graph}+)\\2(\\h+[#;].*)?");
 
     private CredentialsFile() {}
 
@@ -36,7 +36,7 @@ final class CredentialsFile {
                 name = profile.group(1).strip();
             } else if (setting.matches()) {
                 profiles.computeIfAbsent(name, any -> new HashMap<>())
-                        .put(setting.group(1).toLowerCase(Locale.ROOT), setting.group(2));
+                        .put(setting.group(1).toLowerCase(Locale.ROOT), setting.group(3));
             }
         }
         Map<String, String> chosen =
