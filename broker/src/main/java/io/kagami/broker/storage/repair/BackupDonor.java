@@ -5,7 +5,7 @@ import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.Replica;
-import io.kagami.log.LogSlice;
+import io.kagami.log.LogReader;
 import io.kagami.log.StorageFault;
 import io.kagami.log.repair.Donor;
 import io.kagami.mirror.core.SameRecords;
@@ -14,7 +14,6 @@ import io.kagami.protocol.Causes;
 import io.kagami.protocol.platform.Tasks;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
 
@@ -61,19 +60,17 @@ final class BackupDonor implements Donor {
     private boolean contradicts(long offset) throws Unavailable {
         ByteBuffer own;
         try {
-            Optional<LogSlice> found = offset < replica.view().startOffset()
-                    ? Optional.empty()
-                    : replica.view().readForRepair(offset, Long.MAX_VALUE, 1);
-            if (found.isEmpty()) {
+            if (!(new LogReader(replica.view(), LogReader.Check.FOR_REPAIR, 1).read(offset, Long.MAX_VALUE)
+                    instanceof LogReader.Chunk local)) {
                 return false;
             }
-            try (LogSlice slice = found.get()) {
-                own = slice.read();
+            try (local) {
+                own = local.bytes();
             }
         } catch (IOException | StorageFault alsoDamaged) {
             return false;
         }
-        return SameRecords.judge(own, fetch(offset).batches()) == Verdict.OTHER;
+        return own.hasRemaining() && SameRecords.judge(own, fetch(offset).batches()) == Verdict.OTHER;
     }
 
     /** The record of a truncation lowers the head at once, but the replica follows later. */
