@@ -317,6 +317,8 @@ class CutSelectionsTest {
             world.await("the release", 90_000, () -> world.writable("debits", 0));
             assertThat(world.committed("bank", "orders", 0)).isEqualTo(1);
             world.await("the receipt", () -> world.auditor.stores().hasReceipt(world.topic("debits")));
+            // The audit sees the receipt before it is committed.
+            world.run(1_000);
             assertThat(receipt("debits").cutMissed()).isTrue();
         });
     }
@@ -325,9 +327,11 @@ class CutSelectionsTest {
     @ValueSource(booleans = {false, true})
     void aPartitionWithoutALeaderKeepsNoOtherReadOnly(boolean duringStop) {
         simulate(3, Map.of("default.replication.factor", "1"), () -> {
+            Node victim = world.leader("debits", 0);
+            new Applications(world.world).admin.reassign(new TopicPartition("orders", 0), List.of(victim.id() % 3 + 1));
+            world.run(10_000);
             tear();
             List<String> shared = List.of("orders", "debits", "credits");
-            Node victim = world.leader("debits", 0);
             List<String> others = shared.stream()
                     .filter(topic -> world.leader(topic, 0) != victim)
                     .toList();
