@@ -1,6 +1,7 @@
 package io.kagami.broker.mirror.ports;
 
 import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partition.Mode;
@@ -112,8 +113,27 @@ public final class LocalBroker implements LocalPartitions {
         // The leadership can end between the engine's look at the log and its append.
         return partitions
                 .get(partition.topicId(), partition.partition())
-                .map(local -> local.appendMirrored(expectedEndOffset, batches))
+                .map(local -> isBehindBucket(local, expectedEndOffset)
+                        ? remove(
+                                        partition,
+                                        Removal.from(expectedEndOffset, Removal.Reason.STORED_TRUNCATION)
+                                                .announcedUpTo(expectedEndOffset))
+                                .thenApply(position -> new AppendOutcome(Result.STALE, position))
+                        : local.appendMirrored(expectedEndOffset, batches))
                 .orElseGet(() -> CompletableFuture.completedFuture(NOT_LEADER));
+    }
+
+    /**
+     * A single replica that has lost its last batches must lower its head before it grows. The source may have other batches at those offsets
+     * now, and no leader epoch would tell them from the bucket's.
+     */
+    private boolean isBehindBucket(Partition local, long endOffset) {
+        BucketHead head = partitions.image().bucket().head(idOf(local));
+        return endOffset < head.endOffset()
+                && head.hasOffsets()
+                && local.mode() == Partition.Mode.MIRRORED
+                && local.settled()
+                && local.view().endOffset() == endOffset;
     }
 
     @Override
