@@ -9,7 +9,6 @@ import io.kagami.broker.bucket.upload.UploadCalls;
 import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.BucketHead;
-import io.kagami.broker.metadata.core.BucketRecord;
 import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.broker.metadata.core.ChunkList;
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -23,10 +22,8 @@ import io.kagami.log.clean.Pace;
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.Severity;
-import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.StatusCode;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -55,10 +52,18 @@ final class Audit implements BackupScrub, ObjectCheck.Listener {
     private final Cluster cluster;
     private final NodeCalls calls;
     private final BucketConfig config;
+    private final HistoryDamage history;
     private final LostRanges lost = new LostRanges();
     private volatile Optional<String> scrubFailure = Optional.empty();
 
-    Audit(ObjectStore store, Supplier<BucketState> state, Cluster cluster, NodeCalls calls, BucketConfig config) {
+    Audit(
+            ObjectStore store,
+            Supplier<BucketState> state,
+            Cluster cluster,
+            NodeCalls calls,
+            BucketConfig config,
+            HistoryDamage history) {
+        this.history = history;
         this.store = store;
         this.state = state;
         this.cluster = cluster;
@@ -69,6 +74,7 @@ final class Audit implements BackupScrub, ObjectCheck.Listener {
     @Override
     public void onFault(Fault fault) throws BucketException {
         ObjectCheck.confirmLoss(store, fault.cause());
+        history.onFound(fault);
         if (lost.add(fault)) {
             LOG.warn(
                     "An object in the bucket is lost, and its offsets will be uploaded again: {}",
@@ -93,7 +99,7 @@ final class Audit implements BackupScrub, ObjectCheck.Listener {
     void requestUploads() throws BucketException {
         BucketState current = state.get();
         List<Fault> faults = lost.review(store, current::head);
-        faults.stream().findFirst().ifPresent(this::record);
+        faults.stream().findFirst().map(Fault::key).ifPresent(history::onNeeded);
         for (Fault fault : faults) {
             Use use = fault.use();
             cluster.image()
@@ -115,15 +121,6 @@ final class Audit implements BackupScrub, ObjectCheck.Listener {
                                 return null;
                             }));
         }
-    }
-
-    private void record(Fault fault) {
-        cluster.propose(new BucketRecord.ObjectLost(new BucketState.Loss(
-                        fault.key(), Platform.current().wallClock().millis())))
-                .exceptionally(failure -> {
-                    LOG.warn("The loss of {} was not recorded: {}", fault.key().path(), Causes.rootMessage(failure));
-                    return null;
-                });
     }
 
     @Override
@@ -192,7 +189,7 @@ final class Audit implements BackupScrub, ObjectCheck.Listener {
             try {
                 pass.spent(bytes);
                 // After a restart, the pass must find again what has not healed.
-                if (lost.isEmpty()) {
+                if (lost.isEmpty() && history.isRecorded()) {
                     pass.reached(position);
                 }
             } catch (Pace.Stopped e) {
@@ -239,11 +236,7 @@ final class Audit implements BackupScrub, ObjectCheck.Listener {
                                 fault.use().startOffset(),
                                 fault.use().endOffset() - 1,
                                 topic.name() + "-" + fault.use().partition().partition())))));
-        state.get()
-                .loss()
-                .filter(loss -> Math.abs(Platform.current().wallClock().millis() - loss.timeMs()) < config.historyMs())
-                .ifPresent(loss -> findings.add(Upkeep.warning(
-                        StatusCode.BACKUP_HISTORY_DAMAGED.of(loss.key().path(), Instant.ofEpochMilli(loss.timeMs())))));
+        history.notice().map(Upkeep::warning).ifPresent(findings::add);
         scrubFailure.ifPresent(reason -> findings.add(Upkeep.warning(StatusCode.BACKUP_NOT_AUDITED.of(reason))));
         return findings;
     }

@@ -5,10 +5,17 @@ import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
+import io.kagami.broker.config.BucketConfig;
+import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.ChunkList;
+import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.broker.metadata.core.ObjectRef;
+import io.kagami.broker.metadata.core.PartitionId;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * Deletes a cluster's expired points, and then the objects that nothing needs any more.
@@ -21,6 +28,10 @@ import java.util.List;
 record Collector(ObjectStore store, String prefix, long intervalMs, long historyMs, int windowKeys) {
     private static final int PIN_LISTINGS_MAX = 10;
     private static final int COMPLETE_POINTS_MAX = 3;
+
+    Collector(ObjectStore store, String prefix, BucketConfig config) {
+        this(store, prefix, config.intervalMs(), config.historyMs(), KeyWindow.CAPACITY);
+    }
 
     /** Returns the number of deleted objects. */
     long run() throws BucketException {
@@ -57,9 +68,24 @@ record Collector(ObjectStore store, String prefix, long intervalMs, long history
             for (Points.Pin pin : settledPins(points)) {
                 marks.add(pin.point(), pin.path());
             }
-            deletions.deleteData(prefix, floor, key -> key.round() > marks.protectedRound && needed.lacks(key));
+            deletions.deleteData(prefix, floor, marks::lack);
         } while (needed.advance());
         return deletions.requireAll();
+    }
+
+    /** Whether a collection may have deleted an object that a head of the partition once had. */
+    boolean isGarbage(PartitionId partition, ObjectKey object) throws BucketException {
+        List<PointKey> all = new Points(store).list(prefix);
+        if (all.isEmpty()) {
+            return false;
+        }
+        int expired = countExpired(all);
+        Marks marks = new Marks(store, new KeyWindow(windowKeys));
+        for (PointKey key : all.subList(0, Math.min(expired, COMPLETE_POINTS_MAX))) {
+            marks.add(key, key.path(), partition::equals);
+        }
+        long floor = marks.add(all.get(expired), all.get(expired).path(), partition::equals);
+        return object.round() < floor && marks.lack(object);
     }
 
     /**
@@ -151,15 +177,25 @@ record Collector(ObjectStore store, String prefix, long intervalMs, long history
 
         /** Returns the point's floor, or 0 if it is unreadable. */
         long add(PointKey key, String path) throws BucketException {
+            return add(key, path, any -> true);
+        }
+
+        long add(PointKey key, String path, Predicate<PartitionId> selected) throws BucketException {
             try {
                 Point point = Point.load(store, path);
-                References.walk(store, point.heads(), this);
+                Map<PartitionId, BucketHead> heads = new LinkedHashMap<>(point.heads());
+                heads.keySet().removeIf(selected.negate());
+                References.walk(store, heads, this);
                 return point.floor();
             } catch (BucketException e) {
                 requireUnreadable(e);
                 protectUpTo(key.round());
                 return 0;
             }
+        }
+
+        boolean lack(ObjectKey key) {
+            return key.round() > protectedRound && needed.lacks(key);
         }
 
         void protectUpTo(long round) {

@@ -47,6 +47,7 @@ public final class Upkeep implements AutoCloseable {
     private final ObjectStore store;
     private final BucketConfig config;
     private final Cluster cluster;
+    private final HistoryDamage history;
     private final Audit audit;
     private final RepairReader repairReader;
     private final ScheduledExecutorService requests = Platform.current().newLoop("bucket-audit");
@@ -97,7 +98,8 @@ public final class Upkeep implements AutoCloseable {
         this.store = store;
         this.config = config;
         this.cluster = cluster;
-        this.audit = new Audit(store, this::state, cluster, calls, config);
+        this.history = new HistoryDamage(store, this::state, cluster, config);
+        this.audit = new Audit(store, this::state, cluster, calls, config, history);
         this.repairReader = new RepairReader(store);
         long periodMs = Math.min(REQUEST_MS_MAX, config.intervalMs());
         requests.scheduleWithFixedDelay(this::requestUploads, periodMs, periodMs, TimeUnit.MILLISECONDS);
@@ -133,7 +135,8 @@ public final class Upkeep implements AutoCloseable {
 
     private long collect(String prefix) throws BucketException {
         checkedPins.clear();
-        long deleted = new Collector(store, prefix, config.intervalMs(), config.historyMs(), KeyWindow.CAPACITY).run();
+        long deleted = new Collector(store, prefix, config).run();
+        history.onCollected(prefix);
         LOG.debug("Deleted {} expired objects from the bucket", deleted);
         return collectionPeriodMs();
     }
@@ -165,6 +168,7 @@ public final class Upkeep implements AutoCloseable {
 
     private void requestUploads() {
         try {
+            history.flush();
             audit.requestUploads();
         } catch (BucketException | RuntimeException e) {
             // The findings keep naming the ranges.

@@ -209,7 +209,10 @@ public sealed interface BucketRecord extends ClusterRecord {
 
         @Override
         public void apply(Change change) {
-            change.bucket = change.bucket.with(loss);
+            change.bucket = change.bucket.with(change.bucket
+                    .loss()
+                    .filter(known -> known.round() > loss.round())
+                    .or(() -> Optional.of(loss)));
         }
 
         @Override
@@ -219,6 +222,33 @@ public sealed interface BucketRecord extends ClusterRecord {
 
         static ObjectLost read(ByteReader in) {
             return new ObjectLost(BucketState.Loss.read(in));
+        }
+    }
+
+    /** All points below the round have been collected, which ends an earlier loss. */
+    record PointsExpired(long belowRound) implements ClusterRecord {
+        @Override
+        public RecordType type() {
+            return RecordType.BUCKET_POINTS_EXPIRED;
+        }
+
+        @Override
+        public Refusal check(ClusterState state) {
+            return null;
+        }
+
+        @Override
+        public void apply(Change change) {
+            change.bucket = change.bucket.with(change.bucket.loss().filter(loss -> loss.round() >= belowRound));
+        }
+
+        @Override
+        public void write(ByteWriter out) {
+            out.int64(belowRound);
+        }
+
+        static PointsExpired read(ByteReader in) {
+            return new PointsExpired(in.int64());
         }
     }
 }

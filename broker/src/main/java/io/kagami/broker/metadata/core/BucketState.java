@@ -11,7 +11,7 @@ import java.util.Optional;
  *
  * @param floor no object of a lower round can be added to a head
  * @param claims the last points that this cluster may have stored, oldest first
- * @param loss the last object under this prefix that was found missing or damaged
+ * @param loss the last object under this prefix that was found missing or damaged, while a point may need it
  */
 public record BucketState(
         Target target,
@@ -72,15 +72,15 @@ public record BucketState(
     /** Identifies a point before it is stored. A point without a claim comes from a copy of this cluster. */
     public record Claim(long round, long nonce) {}
 
-    /** @param timeMs when a head still needed the object */
-    public record Loss(ObjectKey key, long timeMs) {
+    /** @param round the last one whose point may need the object, with its time */
+    public record Loss(ObjectKey key, long round, long timeMs) {
         void write(ByteWriter out) {
             key.write(out);
-            out.int64(timeMs);
+            out.int64(round).int64(timeMs);
         }
 
         static Loss read(ByteReader in) {
-            return new Loss(ObjectKey.read(in), in.int64());
+            return new Loss(ObjectKey.read(in), in.int64(), in.int64());
         }
     }
 
@@ -129,8 +129,8 @@ public record BucketState(
         return new BucketState(target, progress, Math.max(floor, nextFloor), heads, kept, loss);
     }
 
-    BucketState with(Loss found) {
-        return new BucketState(target, progress, floor, heads, claims, Optional.of(found));
+    BucketState with(Optional<Loss> last) {
+        return new BucketState(target, progress, floor, heads, claims, last);
     }
 
     BucketState without(TopicImage topic) {

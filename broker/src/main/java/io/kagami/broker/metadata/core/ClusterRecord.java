@@ -14,6 +14,7 @@ public sealed interface ClusterRecord
                 TopicRecord,
                 BucketRecord,
                 BucketRecord.ObjectLost,
+                BucketRecord.PointsExpired,
                 ConfigRecord,
                 MirrorRecord,
                 ForwardingSet,

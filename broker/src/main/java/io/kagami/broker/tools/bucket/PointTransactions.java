@@ -52,6 +52,7 @@ final class PointTransactions {
 
     /** The partitions in which the last transactions may be torn. */
     PointRecovery.Lost unproven() {
-        return new PointRecovery.Lost("open transactions were aborted whose outcome the point lacks", unproven);
+        return new PointRecovery.Lost(
+                "the point lacks the outcome of open transactions, so they were aborted", unproven);
     }
 }

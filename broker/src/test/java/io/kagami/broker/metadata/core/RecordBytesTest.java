@@ -261,7 +261,8 @@ class RecordBytesTest {
                 List.of(new HeadUpdate(
                         PARTITION, 2, new BucketHead(3, 4, 6, 10, chunks, Optional.of(object), 11, facts), 12))));
         add(new BucketRecord.PointClaimed(1, 2, 3));
-        add(new BucketRecord.ObjectLost(new BucketState.Loss(object.key(), 4)));
+        add(new BucketRecord.ObjectLost(new BucketState.Loss(object.key(), 4, 5)));
+        add(new BucketRecord.PointsExpired(1));
         add(new BucketRecord.RoundEnded(1, BucketState.Outcome.PARTIAL, 2, List.of(NOTICE)));
     }
 

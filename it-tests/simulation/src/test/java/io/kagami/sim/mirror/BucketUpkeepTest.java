@@ -43,11 +43,15 @@ class BucketUpkeepTest extends PartitionScenarios {
         });
     }
 
-    private String newestObject() {
-        BucketHead head = world.world
+    private BucketHead head() {
+        return world.world
                 .image()
                 .bucket()
                 .head(new PartitionId(world.topic("t0").id(), 0));
+    }
+
+    private String newestObject() {
+        BucketHead head = head();
         List<ChunkRef> chunks = head.chunks().recent();
         return head.tail()
                 .orElseGet(() -> chunks.get(chunks.size() - 1).object())
@@ -115,8 +119,57 @@ class BucketUpkeepTest extends PartitionScenarios {
             world.restartAll();
             bucket.awaitPoint();
             assertThat(reports(StatusCode.BACKUP_HISTORY_DAMAGED)).isTrue();
-            world.run(60_000);
+            world.run(80_000);
             scrub(0);
+        });
+    }
+
+    @Test
+    void aLostPackIsReportedUntilItsPointsExpireEvenIfNoHeadNeedsIt() {
+        withBackup(1, 60_000, () -> {
+            produce(1);
+            world.awaitEqual();
+            bucket.awaitPoint();
+            assertThat(head().tail()).isPresent();
+            String key = newestObject();
+            bucket.lose(key);
+            scrub(1);
+            world.await("another object", 60_000, () -> !newestObject().equals(key));
+            bucket.faults = call -> Result.OUTAGE;
+            world.run(120_000);
+            bucket.faults = call -> Result.SUCCESS;
+            bucket.awaitPoint();
+            assertThat(scrub(1)).contains(StatusCode.BACKUP_HISTORY_DAMAGED.name());
+            world.run(80_000);
+            scrub(0);
+            bucket.points().forEach(this::assertWhole);
+        });
+    }
+
+    @Test
+    void aSingleReplicaThatHasLostItsTailLowersItsHeadBeforeItGrows() {
+        withBackup(1, 600_000, () -> {
+            produce(3);
+            world.awaitEqual();
+            bucket.awaitPoint();
+            BucketHead before = head();
+            bucket.faults = call -> Result.OUTAGE;
+            Node node = world.world.node(1);
+            world.kill(node, true);
+            List<NodeFiles.Located> batches = NodeFiles.batches(node, new TopicPartition("t0", 0));
+            NodeFiles.Located last = batches.get(batches.size() - 1);
+            try {
+                Files.write(last.file(), Arrays.copyOf(NodeFiles.read(last.file()), last.position()));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            world.restartAll();
+            world.awaitEqual();
+            assertThat(head().endOffset()).isLessThan(before.endOffset());
+            assertThat(head().generation()).isNotEqualTo(before.generation());
+            bucket.faults = call -> Result.SUCCESS;
+            assertWhole(bucket.awaitPoint());
+            assertThat(head().endOffset()).isEqualTo(before.endOffset());
         });
     }
 
