@@ -7,7 +7,7 @@ import java.util.OptionalLong;
 /**
  * An immutable picture of one log, replaced at every change by the writer; any thread may use it and never waits.
  * Offsets are as in Kafka: start inclusive, end, high watermark and last stable offset exclusive. Every method that reads a segment throws
- * {@link StaleViewException} if that segment was deleted or closed after the view was taken. Every method whose result depends on evicted batches throws
+ * {@link StaleViewException} if that segment was deleted or closed after the view was taken. Every method whose result depends on evicted batches asks the {@link RemoteLog}, and may throw
  * {@link NotLocalException}. Only fetches read batches here; all other code uses a {@link LogReader}.
  */
 public interface LogView {

@@ -148,12 +148,11 @@ public interface PartitionLog {
      */
     default void evictBelow(long offset) {}
 
-    /**
-     * Leases the segment with this offset. Empty if the offset is deleted, or if the segment is active, has unresolved damage or has no digest yet.
-     *
-     * @throws NotLocalException if the offset is evicted
-     */
-    default Optional<SealedSegment> sealedSegment(long offset) {
+    /** Later views read their evicted range from this copy. */
+    default void readEvictedFrom(RemoteLog copy) {}
+
+    /** What lets another replica begin at the local start offset. Empty if nothing is evicted, or if the producer snapshot there is damaged. */
+    default Optional<LogPrefix> evictedPrefix() {
         return Optional.empty();
     }
 

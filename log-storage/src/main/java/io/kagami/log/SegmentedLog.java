@@ -68,6 +68,7 @@ final class SegmentedLog implements PartitionLog {
     private long startOffset;
     private long endOffset;
     private EpochHistory epochs;
+    private Optional<RemoteLog> remote = Optional.empty();
     private RecentAppends recent = RecentAppends.NONE;
     private volatile ProducerTable producers;
     private final ProducerSnapshots snapshots;
@@ -564,20 +565,26 @@ final class SegmentedLog implements PartitionLog {
     }
 
     @Override
-    public Optional<SealedSegment> sealedSegment(long offset) {
+    public void readEvictedFrom(RemoteLog copy) {
+        remote = Optional.of(copy);
+        publish();
+    }
+
+    @Override
+    public Optional<LogPrefix> evictedPrefix() {
         requireOnline();
-        if (offset < startOffset) {
-            return Optional.empty();
-        }
-        view.requireLocal(offset);
-        int index = chain.list().floor(offset);
-        if (!view.isSettled(index)
-                || chain.list().get(index).integrity().digest().isEmpty()) {
+        if (view.evicted().isEmpty()) {
             return Optional.empty();
         }
         try {
-            return Optional.of(view.sealed(
-                    index, ProducerSnapshot.write(ProducerRebuild.before(index + 1, snapshots, chain.list()))));
+            ProducerSnapshots.Loaded stored = snapshots.load(view.localStartOffset());
+            if (stored == null) {
+                return Optional.empty();
+            }
+            stored.table().discard();
+            return stored.offset() == view.localStartOffset()
+                    ? Optional.of(new LogPrefix(view.evicted(), ProducerSnapshot.write(stored.table())))
+                    : Optional.empty();
         } catch (IOException | InternalError e) {
             throw goOffline("read the producers of", e);
         }
@@ -991,6 +998,7 @@ final class SegmentedLog implements PartitionLog {
                 chain.list(),
                 startOffset,
                 eviction.stored(),
+                remote,
                 endOffset,
                 producers.lastStableOffset(endOffset),
                 epochs,

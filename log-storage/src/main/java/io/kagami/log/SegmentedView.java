@@ -4,7 +4,6 @@ import io.kagami.log.LogView.EpochEnd;
 import io.kagami.log.LogView.TimestampOffset;
 import io.kagami.log.clean.core.SegmentFacts;
 import io.kagami.log.core.EpochHistory;
-import io.kagami.log.core.HeaderDigest;
 import io.kagami.log.core.ProducerTable.Aborted;
 import io.kagami.log.disk.FileReason;
 import io.kagami.log.segment.AbortedSearch;
@@ -18,6 +17,7 @@ import io.kagami.log.segment.TimeMark;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -45,6 +45,7 @@ final class SegmentedView implements LogView {
     private final TimeMark lastSegmentTime;
     private final long startOffset;
     private final EvictedRange evicted;
+    private final Optional<RemoteLog> remote;
     private final long endOffset;
     private final long lastStableOffset;
     private final EpochHistory epochs;
@@ -63,6 +64,7 @@ final class SegmentedView implements LogView {
             SegmentList segments,
             long startOffset,
             EvictedRange evicted,
+            Optional<RemoteLog> remote,
             long endOffset,
             long lastStableOffset,
             EpochHistory epochs,
@@ -81,6 +83,7 @@ final class SegmentedView implements LogView {
         this.lastSegmentTime = segments.last().latest();
         this.startOffset = startOffset;
         this.evicted = evicted;
+        this.remote = remote;
         this.endOffset = endOffset;
         this.lastStableOffset = Math.max(startOffset, lastStableOffset);
         this.epochs = epochs;
@@ -184,9 +187,24 @@ final class SegmentedView implements LogView {
 
     /** Throws if a record at or above the offset is evicted. */
     void requireLocal(long offset) {
-        if (offset < evicted.endOffset() && startOffset < evicted.endOffset()) {
-            throw new NotLocalException(name, Math.max(offset, startOffset), evicted.endOffset());
+        if (isEvicted(offset)) {
+            throw notLocal();
         }
+    }
+
+    private boolean isEvicted(long offset) {
+        return Math.max(offset, startOffset) < evicted.endOffset();
+    }
+
+    RemoteLog remote() {
+        return remote.orElseThrow(this::notLocal);
+    }
+
+    private NotLocalException notLocal() {
+        return NotLocalException.unavailable(
+                "offsets " + startOffset + " to " + (evicted.endOffset() - 1) + " of " + name
+                        + " exist, but are not on this disk",
+                null);
     }
 
     /** Whether the segment is sealed, and neither a repair nor the ledger still has to deal with it. */
@@ -213,22 +231,6 @@ final class SegmentedView implements LogView {
                     epochs);
         }
         return range;
-    }
-
-    /** Leases a settled segment that has a digest. */
-    SealedSegment sealed(int index, ByteBuffer producers) {
-        Segment segment = segments.get(index);
-        long base = segment.baseOffset();
-        long end = endOffsetOf(index);
-        HeaderDigest digest = segment.integrity().digest().orElseThrow();
-        lease(segment);
-        return new SealedSegment(
-                base,
-                end,
-                new SegmentSlice(segment, 0, limit(index), base),
-                digest,
-                epochs.truncateFromStart(base).truncateFromEnd(end),
-                producers);
     }
 
     @Override
@@ -265,7 +267,9 @@ final class SegmentedView implements LogView {
         if (from == startOffset && from < localStartOffset()) {
             return sizeInBytes();
         }
-        requireLocal(from);
+        if (isEvicted(from)) {
+            return remote().sizeInBytes(from, evicted.endOffset()) + localSizeInBytes;
+        }
         int first = segments.floor(from);
         long bytes = 0;
         for (int i = first + 1; i < segments.count(); i++) {
@@ -302,10 +306,13 @@ final class SegmentedView implements LogView {
                 best = new TimestampOffset(mark.timestampMs(), mark.baseOffset());
             }
         }
-        if (best == null || best.timestampMs() <= evicted.maxTimestampMs()) {
-            requireLocal(startOffset);
-        }
-        return Optional.ofNullable(best);
+        Optional<TimestampOffset> local = Optional.ofNullable(best);
+        long localMs = best == null ? -1 : best.timestampMs();
+        return isEvicted(startOffset) && localMs <= evicted.maxTimestampMs()
+                ? remote().maxTimestamp(startOffset, evicted.endOffset())
+                        .filter(found -> found.timestampMs() >= localMs)
+                        .or(() -> local)
+                : local;
     }
 
     /** The largest timestamp when the batch that has the segment's largest one is below the log start. */
@@ -383,7 +390,18 @@ final class SegmentedView implements LogView {
         if (offset >= Math.min(upperOffset, endOffset)) {
             return Optional.empty();
         }
-        requireLocal(offset);
+        if (isEvicted(offset)) {
+            LogSlice found = remote().read(offset, evicted.endOffset(), upperOffset, bytesMax)
+                    .orElse(null);
+            if (found == null) {
+                return read(evicted.endOffset(), upperOffset, bytesMax, atLeastOne, check);
+            }
+            if (found.firstBatchOffset() < upperOffset && (atLeastOne || found.sizeInBytes() <= bytesMax)) {
+                return Optional.of(found);
+            }
+            found.close();
+            return Optional.empty();
+        }
         for (int i = segments.floor(offset); i < segments.count(); i++) {
             Segment segment = segments.get(i);
             if (segment.baseOffset() >= upperOffset || (!atLeastOne && !segment.hasDescriptor())) {
@@ -470,7 +488,9 @@ final class SegmentedView implements LogView {
         if (offset <= startOffset || offset >= endOffset) {
             return Math.min(offset, endOffset);
         }
-        requireLocal(offset);
+        if (isEvicted(offset)) {
+            return remote().endOffset(startOffset, offset);
+        }
         int index = segments.floor(offset);
         Segment segment = segments.get(index);
         lease(segment);
@@ -485,8 +505,12 @@ final class SegmentedView implements LogView {
 
     @Override
     public Optional<LogSlice> batchAtOrAfter(long timestampMs) {
-        if (timestampMs <= evicted.maxTimestampMs()) {
-            requireLocal(startOffset);
+        if (timestampMs <= evicted.maxTimestampMs() && isEvicted(startOffset)) {
+            LogSlice found = remote().batchAtOrAfter(startOffset, evicted.endOffset(), timestampMs)
+                    .orElse(null);
+            if (found != null) {
+                return Optional.of(found);
+            }
         }
         for (int i = segments.floor(startOffset); i < segments.count(); i++) {
             Segment segment = segments.get(i);
@@ -534,11 +558,18 @@ final class SegmentedView implements LogView {
 
     @Override
     public List<AbortedTxn> abortedIn(long fromOffset, long toOffset, int countMax) {
-        requireLocal(fromOffset);
         try {
             List<AbortedTxn> found = new ArrayList<>();
             for (Aborted entry : AbortedSearch.overlapping(segments, fromOffset, toOffset, countMax)) {
                 found.add(new AbortedTxn(entry.producerId(), entry.firstOffset(), entry.lastOffset()));
+            }
+            if (isEvicted(fromOffset)) {
+                found.addAll(
+                        remote().aborted(Math.max(fromOffset, startOffset), evicted.endOffset(), toOffset, countMax));
+                return found.stream()
+                        .sorted(Comparator.comparingLong(AbortedTxn::firstOffset))
+                        .limit(countMax)
+                        .toList();
             }
             return found;
         } catch (SegmentGone e) {
@@ -551,6 +582,9 @@ final class SegmentedView implements LogView {
     @Override
     public List<AbortedTxn> abortedIn(LogSlice slice) {
         long fromOffset = slice.firstBatchOffset();
+        if (slice instanceof RemoteLog.Slice cached) {
+            return abortedIn(fromOffset, cached.endOffset());
+        }
         if (!AbortedSearch.hasMarkerFrom(segments, fromOffset)) {
             return List.of();
         }

@@ -10,10 +10,12 @@ import io.kagami.log.RetainedSegments.TailId;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
+import io.kagami.log.core.ProducerSnapshot;
 import io.kagami.log.disk.FileCheck;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.segment.FileNames;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -103,8 +105,14 @@ class EvictionTest {
     }
 
     private static ByteBuffer producersAt(PartitionLog log, long offset) {
-        try (SealedSegment segment = log.sealedSegment(offset - 1).orElseThrow()) {
-            return segment.producers();
+        SegmentedLog whole = (SegmentedLog) log;
+        try {
+            return ProducerSnapshot.write(ProducerRebuild.before(
+                    whole.chain().list().floor(offset),
+                    whole.snapshots(),
+                    whole.chain().list()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -155,7 +163,7 @@ class EvictionTest {
         assertNotLocal(() -> view.abortedIn(0, 8));
         assertNotLocal(() -> view.endIfTruncated(3));
         assertNotLocal(() -> view.sizeFrom(3));
-        assertNotLocal(() -> log.sealedSegment(3));
+        assertThat(log.evictedPrefix().orElseThrow().range()).isEqualTo(view.evicted());
         assertThatThrownBy(() -> view.read(0, 8, 1000, true)).isInstanceOf(IllegalArgumentException.class);
         assertThat(LogReader.offsetAtOrAfter(view, 1004)).hasValue(4);
         assertThat(view.maxTimestamp()).contains(new LogView.TimestampOffset(1007, 7));
@@ -227,7 +235,6 @@ class EvictionTest {
         fill(log).integrity().orElseThrow().suspect(4);
         log.evictBelow(Long.MAX_VALUE);
         assertThat(offsets(log)).isEqualTo("0 4 8");
-        assertThat(log.sealedSegment(4)).isEmpty();
     }
 
     @Test
@@ -406,31 +413,6 @@ class EvictionTest {
             moved.truncateTo(4);
             assertThat(offsets(moved)).isEqualTo("0 4 4");
             assertHistory(moved);
-        }
-    }
-
-    @Test
-    void aSealedSegmentOutlastsItsEviction() throws IOException {
-        assertThat(log.sealedSegment(6)).isEmpty();
-        try (SealedSegment segment = log.sealedSegment(3).orElseThrow()) {
-            log.evictBelow(4);
-            reopen();
-            assertThat(List.of(segment.baseOffset(), segment.endOffset())).containsExactly(2L, 4L);
-            assertThat(segment.bytes().read()).isEqualTo(TestBatches.join(batchAt(2), batchAt(3)));
-            assertThat(segment.epochs().startOf(1)).hasValue(3);
-            assertThat(segment.epochs().lastEpoch()).isEqualTo(1);
-        }
-    }
-
-    @Test
-    void otherBatchesAtTheSameOffsetsHaveAnotherDigest() {
-        try (SealedSegment before = log.sealedSegment(2).orElseThrow()) {
-            log.truncateTo(3);
-            log.appendMirrored(batch(3, 1, 1));
-            try (SealedSegment after = fill(log).sealedSegment(2).orElseThrow()) {
-                assertThat(after.endOffset()).isEqualTo(before.endOffset());
-                assertThat(after.digest()).isNotEqualTo(before.digest());
-            }
         }
     }
 }

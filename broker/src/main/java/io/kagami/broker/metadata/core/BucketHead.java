@@ -9,6 +9,7 @@ import java.util.Optional;
  * @param generation the metadata index at which it was last lowered or replaced
  * @param tail the newest pack; empty if the chunks reach the end offset
  * @param tailSinceMs when the oldest pack of the tail was uploaded
+ * @param offloadedEnd the chunks below it may be the only copy; 0 if there are none
  */
 public record BucketHead(
         long revision,
@@ -18,7 +19,8 @@ public record BucketHead(
         ChunkList chunks,
         Optional<ObjectRef> tail,
         long tailSinceMs,
-        Facts facts) {
+        Facts facts,
+        long offloadedEnd) {
     /** The head of a partition that has never been uploaded. */
     public static final BucketHead NONE = new BucketHead(0, 0, 0, 0, ChunkList.EMPTY, Optional.empty(), 0, Facts.NONE);
 
@@ -63,6 +65,29 @@ public record BucketHead(
     public BucketHead {
         chunks = chunks.within(startOffset, endOffset);
         tail = Math.max(startOffset, chunks.endOffset()) < endOffset ? tail : Optional.empty();
+        offloadedEnd = Math.min(offloadedEnd, chunks.endOffset());
+        offloadedEnd = offloadedEnd > startOffset ? offloadedEnd : 0;
+    }
+
+    /** A head without offloaded chunks. */
+    public BucketHead(
+            long revision,
+            long generation,
+            long startOffset,
+            long endOffset,
+            ChunkList chunks,
+            Optional<ObjectRef> tail,
+            long tailSinceMs,
+            Facts facts) {
+        this(revision, generation, startOffset, endOffset, chunks, tail, tailSinceMs, facts, 0);
+    }
+
+    public boolean isOffloaded() {
+        return offloadedEnd > 0;
+    }
+
+    public BucketHead withOffloadedEnd(long offset) {
+        return new BucketHead(revision, generation, startOffset, endOffset, chunks, tail, tailSinceMs, facts, offset);
     }
 
     public long chunkedEnd() {
@@ -70,7 +95,8 @@ public record BucketHead(
     }
 
     public BucketHead withRevision(long index) {
-        return new BucketHead(index, generation, startOffset, endOffset, chunks, tail, tailSinceMs, facts);
+        return new BucketHead(
+                index, generation, startOffset, endOffset, chunks, tail, tailSinceMs, facts, offloadedEnd);
     }
 
     /** The head after a truncation at this metadata index. Its revision changes in any case, which refuses the uploads in flight. */
@@ -99,7 +125,8 @@ public record BucketHead(
                         chunks,
                         tail,
                         tailSinceMs,
-                        facts.within(startOffset, end, facts.startDigest));
+                        facts.within(startOffset, end, facts.startDigest),
+                        offloadedEnd);
     }
 
     /** The copy of a log that starts at the offset. Only an empty one moves back. */
@@ -117,7 +144,8 @@ public record BucketHead(
                         chunks,
                         tail,
                         tailSinceMs,
-                        facts.within(offset, endOffset, -1));
+                        facts.within(offset, endOffset, -1),
+                        offloadedEnd);
     }
 
     private BucketHead emptyAt(long offset, long newGeneration) {
@@ -134,7 +162,8 @@ public record BucketHead(
                 chunks,
                 tail,
                 tailSinceMs,
-                new Facts(facts.startDigest, facts.compactedTo, facts.removedEnd, last, facts.lost, surplus));
+                new Facts(facts.startDigest, facts.compactedTo, facts.removedEnd, last, facts.lost, surplus),
+                offloadedEnd);
     }
 
     public boolean hasOffsets() {
@@ -158,7 +187,7 @@ public record BucketHead(
         out.int64(tailSinceMs).int32(facts.startDigest).int64(facts.compactedTo).int64(facts.removedEnd);
         out.int64(facts.last.offset()).int32(facts.last.leaderEpoch()).int32(facts.last.crc());
         facts.lost.write(out);
-        out.int64(facts.surplus.cleanedTo).int64(facts.surplus.sinceMs);
+        out.int64(facts.surplus.cleanedTo).int64(facts.surplus.sinceMs).int64(offloadedEnd);
     }
 
     public static BucketHead read(ByteReader in) {
@@ -176,6 +205,7 @@ public record BucketHead(
                         in.int64(),
                         new LastBatch(in.int64(), in.int32(), in.int32()),
                         OffsetRanges.read(in),
-                        new Surplus(in.int64(), in.int64())));
+                        new Surplus(in.int64(), in.int64())),
+                in.int64());
     }
 }

@@ -143,6 +143,7 @@ public final class Draft {
                 chunks,
                 tail,
                 tailSinceMs,
-                new BucketHead.Facts(digest, compactedTo, removedEnd, last, lost, surplus));
+                new BucketHead.Facts(digest, compactedTo, removedEnd, last, lost, surplus),
+                base.offloadedEnd());
     }
 }
