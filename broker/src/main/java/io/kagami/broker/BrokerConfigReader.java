@@ -184,8 +184,15 @@ public final class BrokerConfigReader {
     }
 
     private void checkBucket() {
-        if (BucketConfig.read(this::text, this::fault).isEmpty()
-                && !(text(BrokerKey.BUCKET_ENDPOINT) + text(BrokerKey.BUCKET_CREDENTIALS)).isEmpty()) {
+        if (BucketConfig.read(this::text, this::fault).isPresent()) {
+            return;
+        }
+        if (Boolean.parseBoolean(text(BrokerKey.REMOTE_STORAGE))) {
+            throw fault(
+                    BrokerKey.REMOTE_STORAGE,
+                    "needs bucket.url, because Kagami runs no remote storage plug-ins. Set that, or remove this key to keep all data on local disks");
+        }
+        if (!(text(BrokerKey.BUCKET_ENDPOINT) + text(BrokerKey.BUCKET_CREDENTIALS)).isEmpty()) {
             warnings.add("bucket.url is not set, so the other bucket keys have no effect and nothing is backed up");
         }
     }

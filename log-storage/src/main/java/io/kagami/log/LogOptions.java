@@ -23,7 +23,8 @@ public record LogOptions(
         long producerExpiryMs,
         Retention retention,
         Compaction compaction,
-        Flush flush) {
+        Flush flush,
+        Tiering tiering) {
     /** Never deletes, never compacts, leaves forcing to the operating system. */
     public static final LogOptions DEFAULT = new LogOptions(1 << 30, 7L * 24 * 3600 * 1000, 4096, 10 * 1024 * 1024);
 
@@ -63,6 +64,33 @@ public record LogOptions(
         public static final Flush BY_SYSTEM = new Flush(Long.MAX_VALUE, Long.MAX_VALUE);
     }
 
+    /**
+     * Which batches a replica keeps on its disk when the bucket has them too.
+     *
+     * @param localMs a segment whose largest timestamp is older is evicted; -1 for no limit
+     * @param localBytes the oldest segments are evicted while the rest has at least this many; -1 for no limit
+     */
+    public record Tiering(Mode mode, long localMs, long localBytes) {
+        public static final Tiering NONE = new Tiering(Mode.OFF, -1, -1);
+
+        public enum Mode {
+            OFF,
+            /** What is offloaded stays so, and all else stays local. */
+            READ_ONLY,
+            ON
+        }
+
+        /** Whether further batches may be offloaded. */
+        public boolean enabled() {
+            return mode == Mode.ON;
+        }
+
+        /** Whether evicted batches should return to the disk. */
+        public boolean downloads() {
+            return mode == Mode.OFF;
+        }
+    }
+
     public LogOptions {
         if (segmentBytes < 14) {
             throw new IllegalArgumentException("segment.bytes must be at least 14, not " + segmentBytes);
@@ -80,6 +108,32 @@ public record LogOptions(
 
     SegmentSettings segmentSettings() {
         return new SegmentSettings(indexIntervalBytes, indexBytesMax);
+    }
+
+    /** A log that does not offload. */
+    public LogOptions(
+            int segmentBytes,
+            long segmentMs,
+            long segmentJitterMs,
+            int indexIntervalBytes,
+            int indexBytesMax,
+            boolean preallocate,
+            long producerExpiryMs,
+            Retention retention,
+            Compaction compaction,
+            Flush flush) {
+        this(
+                segmentBytes,
+                segmentMs,
+                segmentJitterMs,
+                indexIntervalBytes,
+                indexBytesMax,
+                preallocate,
+                producerExpiryMs,
+                retention,
+                compaction,
+                flush,
+                Tiering.NONE);
     }
 
     /** Sizes and times of segments; all else as {@link #DEFAULT}. */
@@ -108,22 +162,26 @@ public record LogOptions(
     }
 
     public LogOptions with(Retention changed) {
-        return with(producerExpiryMs, changed, compaction, flush);
+        return with(producerExpiryMs, changed, compaction, flush, tiering);
     }
 
     public LogOptions with(Compaction changed) {
-        return with(producerExpiryMs, retention, changed, flush);
+        return with(producerExpiryMs, retention, changed, flush, tiering);
     }
 
     public LogOptions with(Flush changed) {
-        return with(producerExpiryMs, retention, compaction, changed);
+        return with(producerExpiryMs, retention, compaction, changed, tiering);
+    }
+
+    public LogOptions with(Tiering changed) {
+        return with(producerExpiryMs, retention, compaction, flush, changed);
     }
 
     public LogOptions withProducerExpiryMs(long ms) {
-        return with(ms, retention, compaction, flush);
+        return with(ms, retention, compaction, flush, tiering);
     }
 
-    private LogOptions with(long expiryMs, Retention kept, Compaction compacted, Flush forced) {
+    private LogOptions with(long expiryMs, Retention kept, Compaction compacted, Flush forced, Tiering tiered) {
         return new LogOptions(
                 segmentBytes,
                 segmentMs,
@@ -134,6 +192,7 @@ public record LogOptions(
                 expiryMs,
                 kept,
                 compacted,
-                forced);
+                forced,
+                tiered);
     }
 }

@@ -285,6 +285,38 @@ public enum BrokerKey {
             longs(1_000, 3_153_600_000_000L),
             Update.READ_ONLY,
             "Time for which recovery points are kept."),
+    BUCKET_CACHE(
+            "bucket.cache.bytes",
+            "-1",
+            longs(-1),
+            Update.READ_ONLY,
+            "Disk space for records that were read from the bucket; -1 derives it from the size of the disk."),
+    REMOTE_STORAGE(
+            "remote.log.storage.system.enable",
+            "false",
+            ValueRule.bool(),
+            Update.READ_ONLY,
+            "Whether topics may begin to offload to bucket.url. Mirror topics then do so if their source topics are tiered."),
+    REMOTE_COPY_RATE(
+            "remote.log.manager.copy.max.bytes.per.second",
+            "9223372036854775807",
+            longs(1),
+            Update.DYNAMIC,
+            "Limit on the rate at which a broker uploads chunks to the bucket."),
+    REMOTE_FETCH_RATE(
+            "remote.log.manager.fetch.max.bytes.per.second",
+            "9223372036854775807",
+            longs(1),
+            Update.DYNAMIC,
+            "Limit on the rate at which a broker reads offloaded records."),
+    REMOTE_READER_THREADS(
+            "remote.log.reader.threads",
+            "10",
+            ints(1),
+            Update.DYNAMIC,
+            "Limit on a broker's concurrent reads of offloaded records."),
+    LOCAL_RETENTION_MS(TopicKey.LOCAL_RETENTION_MS),
+    LOCAL_RETENTION_BYTES(TopicKey.LOCAL_RETENTION_BYTES),
     METADATA_LOG_DIR(
             "metadata.log.dir",
             "",

@@ -72,10 +72,6 @@ final class KafkaServerKeys {
                 unless(
                         value.equals("1") || value.equals("2"),
                         DURABILITY + "the minimum ISR of internal topics is 2. Remove it to accept that");
-            case "remote.log.storage.system.enable" ->
-                unless(
-                        value.equalsIgnoreCase("false"),
-                        DURABILITY + "Kagami has no tiered storage. Remove it to keep all data on local disks");
             case "port", "host.name" -> Optional.of("is obsolete; use listeners=PLAINTEXT://HOST:PORT");
             case "advertised.port", "advertised.host.name" ->
                 Optional.of("is obsolete; use advertised.listeners=PLAINTEXT://HOST:PORT");

@@ -3,6 +3,7 @@ package io.kagami.broker.config;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.log.LogOptions;
 import io.kagami.mirror.core.config.ConfigRules;
+import io.kagami.mirror.core.config.Offloading;
 import io.kagami.mirror.core.config.RetentionRules;
 import java.util.Collection;
 import java.util.HashMap;
@@ -152,7 +153,8 @@ public final class TopicConfigs {
                                 .trim())),
                 new LogOptions.Flush(
                         number(TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG, overrides, defaults),
-                        number(TopicConfig.FLUSH_MS_CONFIG, overrides, defaults)));
+                        number(TopicConfig.FLUSH_MS_CONFIG, overrides, defaults)),
+                Offloading.of(key -> value(key, overrides, defaults)));
     }
 
     private static long number(String name, Map<String, String> overrides, Map<String, String> defaults) {
@@ -174,10 +176,6 @@ public final class TopicConfigs {
         if ((Long) min > (Long) max) {
             return Optional.of("conflict topic config setting min.compaction.lag.ms (" + min
                     + ") > max.compaction.lag.ms (" + max + ")");
-        }
-        if (Boolean.TRUE.equals(parsed.get(TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG))) {
-            return Optional.of("Tiered Storage functionality is disabled in the broker. "
-                    + "Topic cannot be configured with remote log storage.");
         }
         return Optional.empty();
     }

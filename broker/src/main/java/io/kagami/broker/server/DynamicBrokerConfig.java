@@ -74,7 +74,8 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
         return new ScrubLoop.Settings(number(BrokerKey.SCRUB_INTERVAL), number(BrokerKey.SCRUB_RATE));
     }
 
-    private long number(BrokerKey key) {
+    /** The value in effect of a numeric key. */
+    public long number(BrokerKey key) {
         return Long.parseLong(changed.getOrDefault(key.key(), key.valueIn(file)).trim());
     }
 
