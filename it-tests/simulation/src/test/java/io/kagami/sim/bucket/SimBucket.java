@@ -68,13 +68,14 @@ public final class SimBucket {
     final RandomGenerator random;
     final NavigableMap<String, Stored> objects = new TreeMap<>();
 
-    private final Map<String, ByteBuffer> written = new HashMap<>();
+    private final Map<String, Stored> written = new HashMap<>();
     private final List<Consumer<Call>> listeners = new ArrayList<>();
 
     /** Must be created before the nodes start. */
     public SimBucket(World world) {
         this.world = world;
         this.random = world.scheduler().newRandom();
+        world.readEvictedFrom(new SimStore(this, null, written));
         world.scheduler()
                 .hooks()
                 .replaceStores(() ->
@@ -157,12 +158,12 @@ public final class SimBucket {
 
     /** Only a pin's name may be used again, after its deletion. */
     void put(Call call, ByteBuffer bytes) {
-        ByteBuffer before = written.put(call.key, bytes);
-        if (before != null && !before.equals(bytes) && (objects.containsKey(call.key) || !isPin(call.key))) {
+        Stored stored = new Stored(bytes, Machine.EPOCH_MS + world.scheduler().nowMs());
+        Stored before = written.put(call.key, stored);
+        if (before != null && !before.bytes.equals(bytes) && (objects.containsKey(call.key) || !isPin(call.key))) {
             world.scheduler().fail(new Violation(Invariant.BUCKET_OBJECTS, call + " changes an object", null));
         }
-        objects.put(
-                call.key, new Stored(bytes, Machine.EPOCH_MS + world.scheduler().nowMs()));
+        objects.put(call.key, stored);
         changed(call);
     }
 

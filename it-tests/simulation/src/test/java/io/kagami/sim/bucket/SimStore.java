@@ -13,6 +13,7 @@ import io.kagami.sim.world.Machine;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -31,11 +32,17 @@ final class SimStore implements ObjectStore {
     private final SimBucket bucket;
     private final Scheduler scheduler;
     private final Machine machine;
+    private final Map<String, SimBucket.Stored> readable;
     private final List<Runnable> waiting = new ArrayList<>();
     private boolean closed;
 
     /** @param machine null for a store without latency and faults */
     SimStore(SimBucket bucket, Machine machine) {
+        this(bucket, machine, bucket.objects);
+    }
+
+    SimStore(SimBucket bucket, Machine machine, Map<String, SimBucket.Stored> readable) {
+        this.readable = readable;
         this.bucket = bucket;
         this.scheduler = bucket.world.scheduler();
         this.machine = machine;
@@ -63,7 +70,7 @@ final class SimStore implements ObjectStore {
     }
 
     private ByteBuffer fetch(String key) throws BucketException {
-        return query(Operation.READ, key, () -> Optional.ofNullable(bucket.objects.get(key)))
+        return query(Operation.READ, key, () -> Optional.ofNullable(readable.get(key)))
                 .orElseThrow(() -> new BucketException(Kind.MISSING, key, "no such object"))
                 .bytes();
     }

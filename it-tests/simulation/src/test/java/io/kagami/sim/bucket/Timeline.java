@@ -104,7 +104,7 @@ final class Timeline {
                                     .filter(leader -> leader.readable()
                                             && leader.watermarksAreCurrent()
                                             && leader.topicId().equals(topic.id()))
-                                    .ifPresent(leader -> sample(topic, leader));
+                                    .ifPresent(leader -> sample(node, topic, leader));
                         }
                     }
                 }
@@ -112,7 +112,7 @@ final class Timeline {
         }
     }
 
-    private void sample(TopicImage topic, Partition leader) {
+    private void sample(Node node, TopicImage topic, Partition leader) {
         Track track = track(topic, leader.partition());
         int electedEpoch = topic.partition(leader.partition()).electedEpoch();
         if (electedEpoch < track.electedEpoch) {
@@ -120,7 +120,7 @@ final class Timeline {
         }
         track.electedEpoch = electedEpoch;
         LogView view = leader.view();
-        ReplicaLog.Change change = track.log.follow(view, Contents.isCompacted(topic));
+        ReplicaLog.Change change = track.log.follow(view, world.evicted(node, leader), Contents.isCompacted(topic));
         if (!track.log.shows(view)) {
             return;
         }

@@ -219,7 +219,7 @@ public final class Auditor {
                 }
                 ReplicaLog log = logs.computeIfAbsent(
                         List.of(node.id(), topic.id(), topic.incarnation(), number), key -> new ReplicaLog());
-                ReplicaLog.Change change = log.follow(replica.view(), compacted);
+                ReplicaLog.Change change = log.follow(replica.view(), world.evicted(node, replica), compacted);
                 boolean leads = table.get(topic.name(), number).isPresent()
                         && topic.partition(number).leader() == node.id()
                         && isNewest(topic, number);

@@ -3,6 +3,7 @@ package io.kagami.sim.mirror;
 import io.kagami.log.LogSlice;
 import io.kagami.log.LogView;
 import io.kagami.log.StorageFault;
+import io.kagami.sim.world.Evicted;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ public final class ReplicaLog {
 
     private final TreeMap<Long, Stored> batches = new TreeMap<>();
     private LogView view;
+    private Evicted evicted;
     private int truncations;
 
     /** One batch of a destination log. Equal bytes make equal batches. */
@@ -83,18 +85,24 @@ public final class ReplicaLog {
     }
 
     /** Returns null if nothing has changed, or if the log cannot be read at this moment. */
-    public Change follow(LogView now, boolean compacted) {
+    public Change follow(LogView now, Evicted below, boolean compacted) {
         if (now == view) {
             return null;
         }
         Map.Entry<Long, Stored> kept = batches.lastEntry();
         List<Stored> added = new ArrayList<>();
         try {
-            while (kept != null && !holds(now, kept.getValue(), compacted)) {
+            while (kept != null && !holds(now, below, kept.getValue(), compacted)) {
                 kept = batches.lowerEntry(kept.getKey());
             }
             long from = Math.max(
                     now.startOffset(), kept == null ? 0 : kept.getValue().next());
+            Optional<MemoryRecords> remote = below.read(from, now.localStartOffset());
+            if (remote.isEmpty()) {
+                return null;
+            }
+            added.addAll(split(remote.get().buffer()));
+            from = Math.max(from, now.localStartOffset());
             for (List<Stored> read = read(now, from, READ_BYTES_MAX);
                     !read.isEmpty();
                     read = read(now, from, READ_BYTES_MAX)) {
@@ -112,13 +120,14 @@ public final class ReplicaLog {
         removed.clear();
         added.forEach(batch -> batches.put(batch.base(), batch));
         view = now;
+        evicted = below;
         return new Change(kept == null ? null : kept.getValue(), added, truncated);
     }
 
     /** Without the batches that compaction has removed. */
     public ReplicaLog reread() {
         ReplicaLog fresh = new ReplicaLog();
-        return fresh.follow(view, false) == null ? this : fresh;
+        return fresh.follow(view, evicted, false) == null ? this : fresh;
     }
 
     /** Whether this is the view that the copy shows. */
@@ -130,9 +139,16 @@ public final class ReplicaLog {
         return view != null;
     }
 
-    private static boolean holds(LogView log, Stored batch, boolean compacted) throws IOException {
+    private static boolean holds(LogView log, Evicted below, Stored batch, boolean compacted) throws IOException {
         if (batch.next() <= log.startOffset() || batch.next() > log.endOffset()) {
             return batch.next() <= log.startOffset();
+        }
+        if (batch.next() <= log.localStartOffset()) {
+            return log.epochAt(batch.next() - 1) == batch.epoch()
+                    && (compacted
+                            || below.read(batch.next() - 1, batch.next())
+                                    .map(batch.records()::equals)
+                                    .orElse(true));
         }
         List<Stored> found = read(log, batch.next() - 1, 1);
         Stored first = found.isEmpty() ? null : found.get(0);
@@ -143,19 +159,23 @@ public final class ReplicaLog {
     }
 
     private static List<Stored> read(LogView log, long offset, int bytesMax) throws IOException {
-        List<Stored> read = new ArrayList<>();
+
         Optional<LogSlice> found =
                 offset < log.endOffset() ? log.read(offset, Long.MAX_VALUE, bytesMax, true) : Optional.empty();
-        if (found.isPresent()) {
-            try (LogSlice slice = found.get()) {
-                ByteBuffer bytes = slice.read();
-                int position = 0;
-                for (RecordBatch batch : MemoryRecords.readableRecords(bytes).batches()) {
-                    read.add(new Stored(
-                            MemoryRecords.readableRecords(bytes.slice(position, batch.sizeInBytes())), batch));
-                    position += batch.sizeInBytes();
-                }
-            }
+        if (found.isEmpty()) {
+            return List.of();
+        }
+        try (LogSlice slice = found.get()) {
+            return split(slice.read());
+        }
+    }
+
+    private static List<Stored> split(ByteBuffer bytes) {
+        List<Stored> read = new ArrayList<>();
+        int position = 0;
+        for (RecordBatch batch : MemoryRecords.readableRecords(bytes).batches()) {
+            read.add(new Stored(MemoryRecords.readableRecords(bytes.slice(position, batch.sizeInBytes())), batch));
+            position += batch.sizeInBytes();
         }
         return read;
     }

@@ -1,6 +1,10 @@
 package io.kagami.sim.world;
 
+import io.kagami.broker.bucket.format.BucketReader;
+import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.partition.Partition;
 import io.kagami.sim.net.Network;
 import io.kagami.sim.runtime.Scheduler;
 import io.netty.resolver.DefaultAddressResolverGroup;
@@ -44,6 +48,7 @@ public final class World {
     private final MetadataAuditor metadata = new MetadataAuditor();
     private final StepAudit steps;
     private String description = "";
+    private BucketReader archive;
 
     private World(Scheduler scheduler) {
         this.scheduler = scheduler;
@@ -98,6 +103,16 @@ public final class World {
     /** The listener gets each image once, when the first node publishes it. It must not wait. */
     public void onImage(Consumer<ClusterImage> listener) {
         metadata.listen(listener);
+    }
+
+    /** @param objects all that the bucket has ever had, without damage */
+    public void readEvictedFrom(ObjectStore objects) {
+        archive = new BucketReader(objects);
+    }
+
+    public Evicted evicted(Node node, Partition replica) {
+        PartitionId id = new PartitionId(replica.topicId(), replica.partition());
+        return new Evicted(archive, id, node.partitions().image().bucket().head(id));
     }
 
     public Network network() {
