@@ -156,6 +156,10 @@ public enum Remedy {
     FIX_DISK_AND_SCRUB("Check the node's disk and its log, and then run `kagami storage scrub`"),
     FIX_BACKUP(
             "If that persists, the other findings about the backup name the cause. Mirroring and failovers do not depend on it"),
+    KEEP_BUCKET_URL(
+            "Start the node with that URL. To leave the bucket, first turn offloading off as in docs/operate/tiered-storage.md, and wait for the download"),
+    RESTORE_BUCKET(
+            "Check bucket.endpoint or the mount, and restore the objects from their versions. If they are gone for good, see docs/operate/tiered-storage.md"),
     ALIGN_BUCKET_URL(
             "Give all brokers the same bucket.url. The backup moves when most of them have a new one, and ends when none has any"),
     SHARE_BUCKET("Mount the same directory on all brokers, or give them the same bucket.endpoint"),

@@ -613,6 +613,12 @@ public enum StatusCode {
     BACKUP_FROZEN("the cluster is not backed up while it is frozen"),
     BACKUP_AWAITS_UPGRADE("the backup begins when all nodes run a release that has it"),
     BACKUP_URL_DIFFERS("its bucket.url is {own}, but the cluster's backup is in {url}", Remedy.ALIGN_BUCKET_URL),
+    BUCKET_HAS_ONLY_COPY(
+            "bucket.url cannot be changed or removed, because {url} has the only copy of records of {topics}",
+            Remedy.KEEP_BUCKET_URL),
+    BUCKET_LACKS_OFFLOADED(
+            "{url} has none of the objects with the offloaded records of {topics}, so the backup waits",
+            Remedy.RESTORE_BUCKET),
     BACKUP_NOT_SHARED("it does not find the objects that node {coordinator} sees in {url}", Remedy.SHARE_BUCKET),
     BACKUP_DIRECTORY_EMPTY("{url} has none of the points that the cluster has stored there", Remedy.MOUNT_BUCKET),
     BACKUP_STEP_FAILED("a step of the backup failed, and is retried: {reason}"),

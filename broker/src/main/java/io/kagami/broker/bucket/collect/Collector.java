@@ -12,9 +12,11 @@ import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.broker.metadata.core.ObjectRef;
 import io.kagami.broker.metadata.core.PartitionId;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -54,6 +56,7 @@ record Collector(ObjectStore store, String prefix, long intervalMs, long history
                 .map(PointKey::path)
                 .toList());
         KeyWindow needed = new KeyWindow(windowKeys);
+        boolean inherits = false;
         do {
             Marks marks = new Marks(store, needed);
             long floor = marks.add(oldest, oldest.path());
@@ -69,7 +72,13 @@ record Collector(ObjectStore store, String prefix, long intervalMs, long history
                 marks.add(pin.point(), pin.path());
             }
             deletions.deleteData(prefix, floor, marks::lack);
+            inherits |= marks.protectedRound >= 0 || !Set.of(prefix).containsAll(marks.prefixes);
         } while (needed.advance());
+        if (!inherits) {
+            deletions.delete(points.pinsNamed(Points.inheritedPinName(prefix)).stream()
+                    .map(Points.Pin::path)
+                    .toList());
+        }
         return deletions.requireAll();
     }
 
@@ -168,6 +177,7 @@ record Collector(ObjectStore store, String prefix, long intervalMs, long history
     private static final class Marks implements References.Visitor {
         private final ObjectStore store;
         private final KeyWindow needed;
+        private final Set<String> prefixes = new HashSet<>();
         private long protectedRound = -1;
 
         Marks(ObjectStore store, KeyWindow needed) {
@@ -204,12 +214,17 @@ record Collector(ObjectStore store, String prefix, long intervalMs, long history
 
         @Override
         public void onPage(References.Use use, ChunkList.Page page) {
-            page.copies().forEach(needed::add);
+            page.copies().forEach(this::mark);
         }
 
         @Override
         public void onBatches(ObjectRef object, List<References.Use> uses) {
-            needed.add(object.key());
+            mark(object.key());
+        }
+
+        private void mark(ObjectKey key) {
+            needed.add(key);
+            prefixes.add(key.prefix());
         }
 
         @Override

@@ -43,6 +43,7 @@ final class HistoryDamage {
     /** The fault may be in an outdated head, whose objects have been collected since. */
     void onFound(References.Fault fault) throws BucketException {
         if (isRecorded()
+                && state.get().progress().storedRound() > 0
                 && !new Collector(store, state.get().prefix(), config)
                         .isGarbage(fault.use().partition(), fault.key())) {
             onNeeded(fault.key());
@@ -63,7 +64,7 @@ final class HistoryDamage {
         }
         Loss loss = lossOf(found.key());
         BucketState bucket = state.get();
-        if (!bucket.prefix().equals(found.key().prefix())
+        if (bucket.progress().storedRound() == 0
                 || bucket.loss().filter(known -> known.round() >= loss.round()).isPresent()) {
             unrecorded.compareAndSet(found, null);
         } else {

@@ -16,12 +16,16 @@ import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.broker.metadata.core.ObjectRef;
 import io.kagami.broker.metadata.core.PartitionId;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -76,12 +80,23 @@ final class ObjectCheck {
         KeyWindow listed = new KeyWindow(KeyWindow.CAPACITY);
         AtomicLong count = new AtomicLong();
         do {
-            store.list(ObjectKey.directory(prefix), "", entry -> {
-                ObjectKey.parse(entry.key()).ifPresent(listed::add);
-                count.incrementAndGet();
-                return true;
-            });
-            References.walk(store, heads, new Reading(store, listed::lacks, listener));
+            // A walk tells the prefixes of inherited objects, which are listed for the next one.
+            Set<String> known = new HashSet<>(Set.of(prefix));
+            for (Deque<String> due = new ArrayDeque<>(known); !due.isEmpty(); ) {
+                String current = due.remove();
+                store.list(ObjectKey.directory(current), "", entry -> {
+                    ObjectKey.parse(entry.key()).ifPresent(listed::add);
+                    count.incrementAndGet();
+                    return true;
+                });
+                Predicate<ObjectKey> unlisted = key -> {
+                    if (known.add(key.prefix())) {
+                        due.add(key.prefix());
+                    }
+                    return key.prefix().equals(current) && listed.lacks(key);
+                };
+                References.walk(store, heads, new Reading(store, unlisted, listener));
+            }
         } while (listed.advance());
         return count.get();
     }

@@ -2,10 +2,15 @@ package io.kagami.broker.bucket.format;
 
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
+import io.kagami.broker.metadata.core.BucketHead;
+import io.kagami.broker.metadata.core.BucketState;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.protocol.platform.Platform;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -17,6 +22,24 @@ public record Points(ObjectStore store) {
     private static final String PINS = "pins";
     /** No name that a user can choose begins with it. */
     private static final String COMPANION = "_for-";
+
+    private static final String INHERITED = "used-by-";
+    private static final String KEPT = "kept-";
+
+    /** The pin by which the cluster with this prefix keeps the chunks that it has inherited. */
+    public static String inheritedPinName(String heir) {
+        return INHERITED + heir;
+    }
+
+    /** The pin of records that a truncation has removed. */
+    public static String keptPinName(String id) {
+        return KEPT + id;
+    }
+
+    /** Such a pin may keep the only copy of records. */
+    public static boolean isReserved(String name) {
+        return name.startsWith(INHERITED) || name.startsWith(KEPT);
+    }
 
     /**
      * A copy of a point, which never expires. Its key names the point, so that even a damaged pin tells what it protects.
@@ -31,6 +54,11 @@ public record Points(ObjectStore store) {
         /** Whether the cluster has added it, because its point has offsets that a pinned one has lost. */
         public boolean isCompanion() {
             return name.startsWith(COMPANION);
+        }
+
+        /** If not, it has only {@linkplain Points#pinHeads heads}, from which no cluster can be recovered. */
+        public boolean hasMetadata() {
+            return point.nonce() != name.hashCode() || !isReserved(name);
         }
 
         /** All pins of a point share their companions. */
@@ -64,7 +92,9 @@ public record Points(ObjectStore store) {
 
     /** As {@link #list}, with the points that only a pin keeps. */
     public List<PointKey> available(String prefix) throws BucketException {
-        return Stream.concat(list(prefix).stream(), pins(prefix).stream().map(Pin::point))
+        return Stream.concat(
+                        list(prefix).stream(),
+                        pins(prefix).stream().filter(Pin::hasMetadata).map(Pin::point))
                 .distinct()
                 .sorted(Comparator.comparingLong(PointKey::round))
                 .toList();
@@ -139,6 +169,19 @@ public record Points(ObjectStore store) {
             }
             throw e;
         }
+    }
+
+    /**
+     * Keeps the objects of these heads, which must be parts of the cluster's current ones. No collector takes them before the history has passed.
+     *
+     * @param name a {@linkplain #isReserved reserved} one
+     */
+    public Pin pinHeads(String name, BucketState bucket, Map<PartitionId, BucketHead> heads) throws BucketException {
+        long nowMs = Math.max(0, Platform.current().wallClock().millis());
+        Pin pin = new Pin(name, new PointKey(bucket.prefix(), bucket.round(), nowMs, name.hashCode(), false), nowMs);
+        new Point(pin.point, 0, heads, Map.of(), ByteBuffer.allocate(0), ByteBuffer.allocate(0), Map.of())
+                .store(store, pin.path());
+        return pin;
     }
 
     public Point pinned(String name) throws BucketException {

@@ -86,6 +86,20 @@ public record BucketHead(
         return offloadedEnd > 0;
     }
 
+    /** The copy without what the replicas have too. */
+    BucketHead offloadedPart() {
+        return new BucketHead(
+                revision,
+                generation,
+                startOffset,
+                offloadedEnd,
+                chunks,
+                Optional.empty(),
+                0,
+                facts.within(startOffset, offloadedEnd, facts.startDigest),
+                offloadedEnd);
+    }
+
     public BucketHead withOffloadedEnd(long offset) {
         return new BucketHead(revision, generation, startOffset, endOffset, chunks, tail, tailSinceMs, facts, offset);
     }

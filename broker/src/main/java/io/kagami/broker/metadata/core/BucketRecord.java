@@ -7,7 +7,6 @@ import io.kagami.broker.metadata.core.ClusterState.Change;
 import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -52,11 +51,18 @@ public sealed interface BucketRecord extends ClusterRecord {
         }
     }
 
-    /** Drops all heads, and begins the first round under a new prefix. {@link Target#NONE} ends the backup. */
+    /** Drops all but the offloaded parts of the heads, and begins the first round under a new prefix. {@link Target#NONE} ends the backup. */
     record TargetSet(long round, Target target) implements BucketRecord {
         @Override
         public RecordType type() {
             return RecordType.BUCKET_TARGET_SET;
+        }
+
+        @Override
+        public Refusal check(ClusterState state) {
+            return !target.url().equals(state.bucket().url()) && state.bucket().hasOffloaded()
+                    ? Refusal.of(Errors.POLICY_VIOLATION, "the bucket has the only copy of offloaded records")
+                    : BucketRecord.super.check(state);
         }
 
         @Override
@@ -65,7 +71,8 @@ public sealed interface BucketRecord extends ClusterRecord {
                     change.index, change.bucket.progress().coordinator(), Outcome.RUNNING, 0, List.of(), 0, -1);
             change.bucket = target.equals(Target.NONE)
                     ? BucketState.NONE
-                    : new BucketState(target, first, change.index, Map.of(), List.of(), Optional.empty());
+                    : BucketState.inheriting(target, change.bucket.heads(), change.index)
+                            .with(first);
         }
 
         @Override
@@ -202,7 +209,7 @@ public sealed interface BucketRecord extends ClusterRecord {
 
         @Override
         public Refusal check(ClusterState state) {
-            return state.bucket().prefix().equals(loss.key().prefix())
+            return state.bucket().progress().storedRound() > 0
                     ? null
                     : Refusal.of(Errors.INVALID_REQUEST, "the backup has begun anew");
         }

@@ -2,6 +2,8 @@ package io.kagami.broker.metadata.core;
 
 import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,6 +34,10 @@ public record BucketState(
      */
     public record Target(String url, String prefix, long sinceMs, List<Notice> reasons) {
         public static final Target NONE = new Target("", "", 0, List.of());
+
+        public static String newPrefix(String clusterId, int random) {
+            return clusterId + "." + HexFormat.of().toHexDigits(random);
+        }
 
         void write(ByteWriter out) {
             writeNotices(out.string(url).string(prefix).int64(sinceMs), reasons);
@@ -87,6 +93,28 @@ public record BucketState(
     public BucketState {
         heads = chunked(heads);
         claims = List.copyOf(claims);
+    }
+
+    /** The state before the first round under a prefix. Of the heads, only the offloaded parts stay, because the replicas have all else. */
+    public static BucketState inheriting(Target target, Map<PartitionId, BucketHead> heads, long index) {
+        Map<PartitionId, BucketHead> kept = new HashMap<>();
+        heads.forEach((id, head) -> {
+            if (head.isOffloaded()) {
+                kept.put(id, head.offloadedPart().withRevision(index));
+            }
+        });
+        return new BucketState(
+                target,
+                new Progress(index, -1, Outcome.FAILED, 0, List.of(), 0, -1),
+                index,
+                kept,
+                List.of(),
+                Optional.empty());
+    }
+
+    /** Whether the bucket may have the only copy of some records. */
+    public boolean hasOffloaded() {
+        return heads.values().stream().anyMatch(BucketHead::isOffloaded);
     }
 
     /** Whether the cluster has a prefix. */
