@@ -103,6 +103,10 @@ public final class LogIntegrity {
         log.announce();
     }
 
+    ProducerSnapshots snapshots() {
+        return log.snapshots();
+    }
+
     boolean isVerificationRequested() {
         return !requested.isEmpty();
     }

@@ -1,5 +1,7 @@
 package io.kagami.log;
 
+import io.kagami.log.core.EpochHistory;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -90,6 +92,15 @@ public interface LogView {
 
     /** Where an epoch begins in this log, if it has an entry. */
     OptionalLong startOfEpoch(int epoch);
+
+    default EpochHistory epochs() {
+        return EpochHistory.EMPTY;
+    }
+
+    /** A producer snapshot after the batches that end below the offset, for which it may scan a segment. Empty at the log start, and if the offset is evicted. */
+    default Optional<ByteBuffer> producersAt(long offset) {
+        return Optional.empty();
+    }
 
     /** Largest producer id seen in any batch that a broker can have handed out (up to 2^62); -1 when none. */
     long maxProducerId();

@@ -3,7 +3,10 @@ package io.kagami.log;
 import io.kagami.log.LogView.EpochEnd;
 import io.kagami.log.LogView.TimestampOffset;
 import io.kagami.log.clean.core.SegmentFacts;
+import io.kagami.log.core.ControlRecord;
 import io.kagami.log.core.EpochHistory;
+import io.kagami.log.core.ProducerSnapshot;
+import io.kagami.log.core.ProducerTable;
 import io.kagami.log.core.ProducerTable.Aborted;
 import io.kagami.log.disk.FileReason;
 import io.kagami.log.segment.AbortedSearch;
@@ -131,8 +134,55 @@ final class SegmentedView implements LogView {
                         .toList();
     }
 
-    EpochHistory epochs() {
+    @Override
+    public EpochHistory epochs() {
         return epochs;
+    }
+
+    @Override
+    public Optional<ByteBuffer> producersAt(long offset) {
+        if (offset <= startOffset || isEvicted(offset)) {
+            return Optional.empty();
+        }
+        try {
+            ProducerSnapshots.Loaded stored = integrity.snapshots().load(offset);
+            // A transaction in an older snapshot would stay open if its marker has expired.
+            boolean usable = stored != null && (stored.offset() >= removals.endOffset() || isEvicted(startOffset));
+            if (stored != null && !usable) {
+                stored.table().discard();
+            }
+            ProducerTable table = usable ? stored.table() : ProducerMemory.PROCESS.newTable();
+            try {
+                long from = usable ? stored.offset() : startOffset;
+                for (int i = segments.floor(from); i <= segments.floor(offset); i++) {
+                    replay(i, from, offset, table);
+                }
+                return Optional.of(ProducerSnapshot.write(table));
+            } finally {
+                table.discard();
+            }
+        } catch (IOException e) {
+            throw failed(e);
+        }
+    }
+
+    private void replay(int index, long fromOffset, long toOffset, ProducerTable table) {
+        Segment segment = segments.get(index);
+        lease(segment);
+        try {
+            BatchScan scan = segment.find(fromOffset, limit(index), BatchScan.threadWindow());
+            for (boolean more = scan != null; more && scan.lastOffset() < toOffset; more = scan.next()) {
+                ControlRecord control = scan.control();
+                table.onBatch(scan.header(), scan.at(), control);
+            }
+            if (scan != null && scan.fault() != null) {
+                throw new Damage(scan.fault());
+            }
+        } catch (IOException | InternalError e) {
+            throw failed(segment, e);
+        } finally {
+            release(segment);
+        }
     }
 
     long endOffsetOf(int index) {

@@ -159,6 +159,13 @@ public final class BucketReader {
         return entry;
     }
 
+    public ChunkSummary summary(ChunkRef chunk) throws BucketException {
+        return directory(chunk.object())
+                .summary()
+                .orElseThrow(() -> new BucketException(
+                        BucketException.Kind.DAMAGED, chunk.object().key().path(), "it is no chunk"));
+    }
+
     private static BucketException lacks(ObjectRef object, PartitionId partition) {
         return new BucketException(
                 BucketException.Kind.DAMAGED, object.key().path(), "it lacks offsets of " + partition);

@@ -86,6 +86,7 @@ public final class ChunkPages {
                 chunks.get(0).startOffset(),
                 all.endOffset(),
                 all.sizeInBytes(),
-                chunks.stream().mapToLong(ChunkRef::maxTimestampMs).max().orElse(-1));
+                chunks.stream().mapToLong(ChunkRef::maxTimestampMs).max().orElse(-1),
+                chunks.stream().mapToLong(ChunkRef::abortedFrom).min().orElse(ChunkRef.NO_ABORTS));
     }
 }

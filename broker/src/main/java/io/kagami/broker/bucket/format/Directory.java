@@ -11,8 +11,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 
-/** What a pack or a chunk has of each partition. */
-public record Directory(Map<PartitionId, Entry> entries) {
+/**
+ * What a pack or a chunk has of each partition.
+ *
+ * @param summary empty in a pack
+ */
+public record Directory(Map<PartitionId, Entry> entries, Optional<ChunkSummary> summary) {
     /**
      * The unit of reading: all batches whose last offsets lie in {@code [startOffset, endOffset)}, which may be none.
      *
@@ -56,6 +60,8 @@ public record Directory(Map<PartitionId, Entry> entries) {
                     .int32(extent.checksum));
             ObjectRef.writeOptional(entry.getValue().previous, out);
         });
+        out.int8(summary.isPresent() ? 1 : 0);
+        summary.ifPresent(present -> present.write(out));
     }
 
     static Directory read(ByteReader in) {
@@ -68,6 +74,6 @@ public record Directory(Map<PartitionId, Entry> entries) {
                                     new Extent(in.int64(), in.int64(), in.int64(), in.int32(), in.int32(), in.int32())),
                             ObjectRef.readOptional(in)));
         }
-        return new Directory(entries);
+        return new Directory(entries, in.int8() == 0 ? Optional.empty() : Optional.of(ChunkSummary.read(in)));
     }
 }

@@ -7,6 +7,7 @@ import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.broker.metadata.core.ObjectRef;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.log.core.BatchHeader;
+import io.kagami.log.core.EpochHistory;
 import io.kagami.protocol.platform.Platform;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -58,15 +59,42 @@ public final class ObjectBuilder {
     }
 
     public ObjectRef store(ObjectStore store, ObjectKey key) throws BucketException {
-        ByteBuffer directory = Envelope.wrap(key.path(), new Directory(entries)::write);
+        return store(store, key, Optional.empty());
+    }
+
+    private ObjectRef store(ObjectStore store, ObjectKey key, Optional<ChunkSummary> summary) throws BucketException {
+        ByteBuffer directory = Envelope.wrap(key.path(), new Directory(entries, summary)::write);
         store.put(
                 key.path(), Stream.concat(parts.stream(), Stream.of(directory)).toList());
         return new ObjectRef(key, sizeInBytes, directory.remaining());
     }
 
-    /** Stores the extents of a single partition. */
-    public ChunkRef storeChunk(ObjectStore store, ObjectKey key) throws BucketException {
+    /** Summarizes the extents of a single partition, given the log's epochs and its producers before them. */
+    public ChunkSummary.Builder summary(EpochHistory epochs, ByteBuffer producers) {
         Directory.Entry only = entries.values().iterator().next();
-        return new ChunkRef(store(store, key), only.startOffset(), only.endOffset(), only.maxTimestampMs());
+        ChunkSummary.Builder summary = new ChunkSummary.Builder(epochs.truncateFromEnd(only.startOffset()), producers);
+        parts.forEach(summary::add);
+        summary.expireProducers(
+                Math.min(only.maxTimestampMs(), Platform.current().wallClock().millis()));
+        return summary;
+    }
+
+    /** Stores a chunk that no producer or epoch precedes. */
+    public ChunkRef storeChunk(ObjectStore store, ObjectKey key) throws BucketException {
+        return storeChunk(
+                store,
+                key,
+                summary(EpochHistory.EMPTY, ChunkSummary.noProducers()).build());
+    }
+
+    /** Stores the extents of a single partition. */
+    public ChunkRef storeChunk(ObjectStore store, ObjectKey key, ChunkSummary summary) throws BucketException {
+        Directory.Entry only = entries.values().iterator().next();
+        return new ChunkRef(
+                store(store, key, Optional.of(summary)),
+                only.startOffset(),
+                only.endOffset(),
+                only.maxTimestampMs(),
+                summary.abortedFrom());
     }
 }

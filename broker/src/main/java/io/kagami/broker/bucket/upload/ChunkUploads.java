@@ -2,6 +2,7 @@ package io.kagami.broker.bucket.upload;
 
 import io.kagami.broker.bucket.format.BucketReader;
 import io.kagami.broker.bucket.format.ObjectBuilder;
+import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.bucket.upload.core.ChunkRun;
 import io.kagami.broker.bucket.upload.core.Contents;
@@ -11,6 +12,7 @@ import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.broker.metadata.core.OffsetRanges;
 import io.kagami.broker.partition.BackupSource;
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.platform.Platform;
 import java.io.IOException;
 import java.util.Collection;
@@ -27,7 +29,7 @@ final class ChunkUploads {
     private record Read(Optional<RangeRead> range, long restBytes) {}
 
     private final Lanes lanes;
-    private final ObjectStore store;
+    private final ChunkChain chain;
     private final BucketReader reader;
     private final int chunkBytes;
     private BucketState bucket = BucketState.NONE;
@@ -39,7 +41,7 @@ final class ChunkUploads {
 
     ChunkUploads(Lanes lanes, ObjectStore store, BucketReader reader, int chunkBytes) {
         this.lanes = lanes;
-        this.store = store;
+        this.chain = new ChunkChain(store);
         this.reader = reader;
         this.chunkBytes = chunkBytes;
     }
@@ -135,6 +137,7 @@ final class ChunkUploads {
             return CompletableFuture.completedFuture(null);
         }
         BucketHead head = log.copy.base();
+        ChunkChain.Link link = chain.link(order, head);
         log.reading = true;
         return lane.read(() -> read(log.source, order, head, lane.arena()))
                 .handle((read, failure) -> {
@@ -144,7 +147,7 @@ final class ChunkUploads {
                     if (failure == null && log.isCurrent()) {
                         log.unreadBytes = log.copy.isExtension(order.run()) ? read.restBytes : log.unreadBytes;
                         stored = read.range
-                                .map(range -> store(log, order.run(), range, lane))
+                                .map(range -> store(log, link, range, lane))
                                 .orElse(stored);
                     }
                     offer(log);
@@ -166,30 +169,34 @@ final class ChunkUploads {
                 RangeRead.sizeOf(log, OffsetRanges.of(range.contents().endOffset(), log.committedEnd())));
     }
 
-    private CompletableFuture<Void> store(LedLog log, ChunkRun run, RangeRead range, Lanes.Lane lane) {
+    private CompletableFuture<Void> store(LedLog log, ChunkChain.Link link, RangeRead range, Lanes.Lane lane) {
+        ChunkRun run = link.run();
         Contents contents = range.contents();
         ObjectKey key = ObjectBuilder.newKey(bucket.prefix(), bucket.round());
         run.onRead(contents, key.round());
         log.compactedTo = Math.max(log.compactedTo, contents.compactedTo());
-        return lane.call(
-                        () -> range.addTo(new ObjectBuilder(), Optional.empty()).storeChunk(store, key))
-                .handle((chunk, failure) -> {
+        return chain.store(log.source, link, range, key, lane).handle((chunk, failure) -> {
+            if (failure == null) {
+                bucketFailure = null;
+                backoffMs = 0;
+                run.onStored(contents, chunk);
+                if (log.isCurrent() && log.copy.renewal().equals(Optional.of(run))) {
+                    log.holdForRenewal();
+                }
+            } else {
+                run.onFailed(contents);
+                log.unreadBytes += chunkBytes;
+                if (Causes.of(failure) instanceof BucketException) {
                     bucketFailure = failure;
-                    if (failure == null) {
-                        backoffMs = 0;
-                        run.onStored(contents, chunk);
-                        if (log.isCurrent() && log.copy.renewal().equals(Optional.of(run))) {
-                            log.holdForRenewal();
-                        }
-                    } else {
-                        run.onFailed(contents);
-                        log.unreadBytes += chunkBytes;
-                        backOff();
-                        endWait(log);
-                    }
-                    offer(log);
-                    return null;
-                });
+                    backOff();
+                } else {
+                    log.readFailure = failure;
+                }
+                endWait(log);
+            }
+            offer(log);
+            return null;
+        });
     }
 
     private void backOff() {

@@ -13,6 +13,7 @@ import io.kagami.broker.metadata.core.LastBatch;
 import io.kagami.broker.metadata.core.ObjectRef;
 import io.kagami.broker.metadata.core.OffsetRanges;
 import io.kagami.broker.partition.BackupSource;
+import io.kagami.log.AbortedTxn;
 import io.kagami.log.LogReader;
 import io.kagami.log.LogView;
 import io.kagami.log.StaleViewException;
@@ -40,6 +41,7 @@ final class RangeRead {
     private final Arena arena;
     private final long from;
     private final List<Extent> extents = new ArrayList<>();
+    private final List<AbortedTxn> aborts = new ArrayList<>();
     private long offset;
     private LastBatch last = LastBatch.UNKNOWN;
     private long compactedTo;
@@ -136,6 +138,7 @@ final class RangeRead {
                 return false;
             }
             batches = chunk.readInto(arena.take(chunk.sizeInBytes()), 0);
+            aborts.addAll(chunk.aborted());
         }
         long end = batches.hasRemaining() ? trim(batches, to) : to;
         // A read is also empty in a hole that ends at a pending range.
@@ -177,6 +180,11 @@ final class RangeRead {
         extents.add(new Extent(offset, end, batches));
         last = last.orLater(LastBatch.among(batches));
         offset = end;
+    }
+
+    /** Those that the log's index has for the batches. */
+    List<AbortedTxn> aborts() {
+        return aborts;
     }
 
     Contents contents() {

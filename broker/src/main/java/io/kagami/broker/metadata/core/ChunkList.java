@@ -9,9 +9,15 @@ public record ChunkList(List<Page> pages, List<ChunkRef> recent) {
     /**
      * @param copies two, because no replica can supply a lost page
      * @param sizeInBytes of its chunks; estimated once the page has been clipped
+     * @param abortedFrom the lowest {@link ChunkRef#abortedFrom} of its chunks
      */
     public record Page(
-            List<ObjectKey> copies, long startOffset, long endOffset, long sizeInBytes, long maxTimestampMs) {
+            List<ObjectKey> copies,
+            long startOffset,
+            long endOffset,
+            long sizeInBytes,
+            long maxTimestampMs,
+            long abortedFrom) {
         public Page {
             copies = List.copyOf(copies);
         }
@@ -20,7 +26,7 @@ public record ChunkList(List<Page> pages, List<ChunkRef> recent) {
             long start = Math.max(from, startOffset);
             long end = Math.min(to, endOffset);
             double share = (double) (end - start) / (endOffset - startOffset);
-            return new Page(copies, start, end, Math.round(share * sizeInBytes), maxTimestampMs);
+            return new Page(copies, start, end, Math.round(share * sizeInBytes), maxTimestampMs, abortedFrom);
         }
     }
 
@@ -58,14 +64,15 @@ public record ChunkList(List<Page> pages, List<ChunkRef> recent) {
                 .int64(page.startOffset)
                 .int64(page.endOffset)
                 .int64(page.sizeInBytes)
-                .int64(page.maxTimestampMs));
+                .int64(page.maxTimestampMs)
+                .int64(page.abortedFrom));
         out.list(recent, chunk -> chunk.write(out));
     }
 
     public static ChunkList read(ByteReader in) {
         return new ChunkList(
-                in.list(() ->
-                        new Page(in.list(() -> ObjectKey.read(in)), in.int64(), in.int64(), in.int64(), in.int64())),
+                in.list(() -> new Page(
+                        in.list(() -> ObjectKey.read(in)), in.int64(), in.int64(), in.int64(), in.int64(), in.int64())),
                 in.list(() -> ChunkRef.read(in)));
     }
 }

@@ -76,6 +76,15 @@ public final class ChunkRun {
         return new OffsetRanges.Range(from, endOffset);
     }
 
+    /** The stored chunk that ends at the offset. */
+    public Optional<ChunkRef> chunkBefore(long offset) {
+        return Optional.ofNullable(ahead.lowerEntry(offset))
+                .flatMap(slot -> slot.getValue().stored)
+                .or(() -> stored.isEmpty() ? Optional.empty() : Optional.of(stored.get(stored.size() - 1)))
+                .map(Stored::chunk)
+                .filter(chunk -> chunk.endOffset() == offset);
+    }
+
     /** Long.MAX_VALUE without chunks. */
     long oldestRound() {
         long oldest = Long.MAX_VALUE;
