@@ -40,7 +40,7 @@ public final class Backup implements AutoCloseable {
         store = config.map(ObjectStores::open);
         uploader = store.map(opened -> Uploader.of(partitions, cluster::image, opened, config.orElseThrow()));
         uploader.ifPresent(local -> calls.serve(UploadCalls.class, key -> local));
-        BucketAccess access = new BucketAccess(config, store, credentials);
+        BucketAccess access = new BucketAccess(config, store, credentials, partitions::replicas);
         calls.serve(AccessCalls.class, key -> access);
         upkeep = store.map(opened -> new Upkeep(opened, config.orElseThrow(), cluster, calls));
         rounds = new RoundLoop(

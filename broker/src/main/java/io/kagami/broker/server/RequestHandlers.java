@@ -1,6 +1,7 @@
 package io.kagami.broker.server;
 
 import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.ConfigFault;
 import io.kagami.broker.admin.DeleteRecordsHandler;
 import io.kagami.broker.admin.LogDirsHandler;
 import io.kagami.broker.admin.MetadataApis;
@@ -10,6 +11,7 @@ import io.kagami.broker.admin.QuorumHandler;
 import io.kagami.broker.admin.StreamsTopics;
 import io.kagami.broker.bucket.Backup;
 import io.kagami.broker.bucket.collect.Upkeep;
+import io.kagami.broker.bucket.round.OnlyCopy;
 import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.config.ListenerSecurityConfig;
 import io.kagami.broker.core.group.GroupSettings;
@@ -376,6 +378,12 @@ public final class RequestHandlers {
 
     private Backup startBackup(NodeCalls calls, MirrorCredentials credentials) {
         Optional<BucketConfig> bucket = config.cluster().broker() ? BucketConfig.of(config) : Optional.empty();
+        if (config.cluster().broker()) {
+            OnlyCopy.refuses(cluster.image(), bucket.map(BucketConfig::url).orElse(""))
+                    .ifPresent(refusal -> {
+                        throw new ConfigFault(refusal.text());
+                    });
+        }
         Backup backup = started.add(
                 "backup",
                 new Backup(

@@ -154,6 +154,11 @@ public final class BucketCommand implements Runnable {
         @Option(names = "--off", description = "Remove the pin.")
         private boolean off;
 
+        @Option(
+                names = "--accept-loss",
+                description = "With --off, also remove a pin that may keep the only copy of records.")
+        private boolean acceptLoss;
+
         @Option(names = "--json", description = "Print JSON.")
         private boolean json;
     }
@@ -175,6 +180,9 @@ public final class BucketCommand implements Runnable {
 
         @Option(names = "--yes", description = "Skip the prompt. Required without a terminal.")
         private boolean yes;
+
+        @Option(names = "--accept-loss", description = "Also delete offloaded records, which have no other copy.")
+        private boolean acceptLoss;
 
         @Option(names = "--json", description = "Print JSON.")
         private boolean json;

@@ -1,6 +1,8 @@
 package io.kagami.broker.bucket.round;
 
+import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.protocol.status.Notice;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -14,4 +16,10 @@ public interface AccessCalls {
 
     /** Whether the broker's key file opens a sealed text. */
     CompletionStage<Boolean> opens(String sample);
+
+    /** A replica has no records below the offset on its disk. */
+    record Evicted(PartitionId partition, long endOffset) {}
+
+    /** The broker's replicas that have evicted records. */
+    CompletionStage<List<Evicted>> evicted();
 }

@@ -27,8 +27,12 @@ public record BackupStatus(long ageMs, long intervalMs, Notice summary, List<Nod
     private static final long GRACE_MS = 60_000;
 
     /** With one of these causes, even a recent point may be out of reach. */
-    private static final List<StatusCode> GONE =
-            List.of(StatusCode.BACKUP_DIRECTORY_EMPTY, StatusCode.BUCKET_MISCONFIGURED, StatusCode.BUCKET_DENIED);
+    private static final List<StatusCode> GONE = List.of(
+            StatusCode.BACKUP_DIRECTORY_EMPTY,
+            StatusCode.BUCKET_LACKS_OFFLOADED,
+            StatusCode.BUCKET_HAS_ONLY_COPY,
+            StatusCode.BUCKET_MISCONFIGURED,
+            StatusCode.BUCKET_DENIED);
 
     /** Whether the notice only states the age. */
     public static boolean isSummary(Notice notice) {

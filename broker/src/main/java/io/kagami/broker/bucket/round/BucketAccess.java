@@ -3,6 +3,7 @@ package io.kagami.broker.bucket.round;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.config.BucketConfig;
+import io.kagami.broker.partition.Replica;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.Causes;
@@ -11,10 +12,12 @@ import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 
 /** Runs a round's requests to this broker's bucket on threads of their own, so that the round can abandon a hung one. Thread-safe. */
 public final class BucketAccess implements AccessCalls {
@@ -27,8 +30,14 @@ public final class BucketAccess implements AccessCalls {
     private final Optional<BucketConfig> config;
     private final Optional<ObjectStore> store;
     private final MirrorCredentials credentials;
+    private final Supplier<List<Replica>> replicas;
 
-    public BucketAccess(Optional<BucketConfig> config, Optional<ObjectStore> store, MirrorCredentials credentials) {
+    public BucketAccess(
+            Optional<BucketConfig> config,
+            Optional<ObjectStore> store,
+            MirrorCredentials credentials,
+            Supplier<List<Replica>> replicas) {
+        this.replicas = replicas;
         this.config = config;
         this.store = store;
         this.credentials = credentials;
@@ -79,6 +88,15 @@ public final class BucketAccess implements AccessCalls {
     @Override
     public CompletionStage<Boolean> opens(String sample) {
         return send(READ_TIMEOUT_MS, bucket -> credentials.unseal(sample).isPresent());
+    }
+
+    @Override
+    public CompletionStage<List<Evicted>> evicted() {
+        return CompletableFuture.completedFuture(replicas.get().stream()
+                .filter(replica ->
+                        replica.readable() && !replica.view().evicted().isEmpty())
+                .map(replica -> new Evicted(replica.id(), replica.view().localStartOffset()))
+                .toList());
     }
 
     <T> CompletableFuture<T> send(long timeoutMs, Request<T> request) {

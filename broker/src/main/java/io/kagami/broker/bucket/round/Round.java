@@ -3,6 +3,7 @@ package io.kagami.broker.bucket.round;
 import io.kagami.broker.bucket.format.Point;
 import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.format.PointState;
+import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.upload.UploadCalls;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.BucketRecord;
@@ -11,6 +12,7 @@ import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.metadata.core.HeadUpdate;
 import io.kagami.broker.metadata.core.ObjectKey;
+import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.platform.Platform;
@@ -21,7 +23,6 @@ import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -173,6 +174,10 @@ final class Round {
 
     /** One broker with a wrong file must not make the cluster abandon its backup. */
     private void requireAgreement() throws Failed, InterruptedException {
+        Optional<Notice> refusal = OnlyCopy.refuses(image, access.ownUrl());
+        if (refusal.isPresent()) {
+            throw new Failed(refusal.get());
+        }
         int active = members.size();
         int agreeing = Collections.frequency(
                 step(AccessCalls.class, STEP_TIMEOUT_MS, AccessCalls::url).values(), access.ownUrl());
@@ -187,6 +192,12 @@ final class Round {
             // A bare mount point looks the same, and a backup on the local disk would protect nothing.
             throw new Failed(StatusCode.BACKUP_DIRECTORY_EMPTY.of(bucket.url()));
         }
+        if (ownership.newest().isEmpty()
+                && bucket.hasOffloaded()
+                && !await(access.send(BucketAccess.READ_TIMEOUT_MS, store -> OnlyCopy.isIn(store, bucket)))) {
+            throw new Failed(
+                    StatusCode.BUCKET_LACKS_OFFLOADED.of(bucket.url(), OnlyCopy.topics(image, bucket.heads())));
+        }
         return ownership;
     }
 
@@ -198,13 +209,39 @@ final class Round {
     private String beginAnew(List<Notice> reasons) throws Failed, InterruptedException {
         // A deposed coordinator takes its successor's points for foreign ones, and ends here.
         image = propose(new BucketRecord.RoundBegun(image.index(), cluster.nodeId()));
-        String prefix = image.clusterId() + "." + HexFormat.of().toHexDigits(random.nextInt());
+        String prefix = BucketState.Target.newPrefix(image.clusterId(), random.nextInt());
         String witness = storeWitness(prefix);
+        if (image.bucket().url().equals(access.ownUrl())) {
+            pinOffloaded(prefix);
+        }
         image = propose(new BucketRecord.TargetSet(
                 image.index(), new BucketState.Target(access.ownUrl(), prefix, clock.millis(), reasons)));
         reasons.forEach(reason -> LOG.warn(reason.text()));
         LOG.info("Backing up to {} under the prefix {}", access.ownUrl(), prefix);
         return witness;
+    }
+
+    /** Another cluster may continue under the old prefix, and collect the chunks that the new one inherits. */
+    private void pinOffloaded(String heir) throws Failed, InterruptedException {
+        Map<PartitionId, Long> evictedEnds = new TreeMap<>();
+        step(AccessCalls.class, STEP_TIMEOUT_MS, AccessCalls::evicted).values().stream()
+                .flatMap(List::stream)
+                .filter(each ->
+                        each.endOffset() > image.bucket().head(each.partition()).offloadedEnd())
+                .forEach(each -> evictedEnds.merge(each.partition(), each.endOffset(), Math::max));
+        ClusterImage current = image;
+        if (!evictedEnds.isEmpty()) {
+            List<HeadUpdate> updates =
+                    await(access.send(WRITE_TIMEOUT_MS, store -> OnlyCopy.forgotten(store, image, evictedEnds)));
+            for (BucketRecord record : BucketRecord.HeadsCommitted.split(image.index(), updates)) {
+                current = propose(record);
+            }
+        }
+        BucketState bucket = current.bucket();
+        if (bucket.hasOffloaded()) {
+            await(access.send(WRITE_TIMEOUT_MS, store -> new Points(store)
+                    .pinHeads(Points.inheritedPinName(heir), bucket, OnlyCopy.offloaded(bucket.heads()))));
+        }
     }
 
     /** Stands in for the first point when the brokers probe the bucket. The collection deletes it. */

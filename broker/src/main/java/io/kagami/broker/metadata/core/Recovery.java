@@ -28,7 +28,7 @@ public final class Recovery {
         COMPLETE,
         /** The survivors' replicas may lack committed records. */
         INCOMPLETE,
-        /** No survivor has records of the partition, so it starts empty. */
+        /** No survivor has records of the partition, so it has only what it has offloaded. */
         NONE
     }
 
@@ -120,7 +120,13 @@ public final class Recovery {
                 partitions.add(moved);
                 Copy copy = copy(topic, number);
                 if (copy == Copy.NONE) {
-                    emptied.add(Affected.of(topic, number, moved, 0));
+                    emptied.add(Affected.of(
+                            topic,
+                            number,
+                            moved,
+                            state.bucket()
+                                    .head(new PartitionId(topic.id(), number))
+                                    .offloadedEnd()));
                 } else if (copy == Copy.INCOMPLETE) {
                     incomplete.add(Affected.of(topic, number, moved, -1));
                 }
@@ -135,22 +141,28 @@ public final class Recovery {
                                 + ", without the nodes " + removed())
                 .with(Kind.UNCLEAN_ELECTION, nowMs, "no survivor of the recovery was in sync", incomplete)
                 .with(Kind.LOG_LOST, nowMs, "no survivor of the recovery had a replica", emptied);
+        // Without its claims, the next round takes the stored points for a copy's, and moves to a new prefix.
+        BucketState bucket = state.bucket().isActive()
+                ? BucketState.inheriting(state.bucket().target(), state.bucket().heads(), index)
+                : BucketState.NONE;
         return ClusterState.of(
-                index,
-                state.clusterId(),
-                topics,
-                List.copyOf(state.mirrors().values()),
-                state.brokerConfigs(),
-                state.groupConfigs(),
-                state.subscriptions(),
-                state.security(),
-                brokers,
-                state.nextProducerId() + Math.min(PRODUCER_ID_GAP, (Long.MAX_VALUE - state.nextProducerId()) / 2),
-                state.producerIdsPassed(),
-                state.retired(),
-                incidents,
-                // The lost records may have ended any operation, so none is resumed.
-                OperationTable.EMPTY);
+                        index,
+                        state.clusterId(),
+                        topics,
+                        List.copyOf(state.mirrors().values()),
+                        state.brokerConfigs(),
+                        state.groupConfigs(),
+                        state.subscriptions(),
+                        state.security(),
+                        brokers,
+                        state.nextProducerId()
+                                + Math.min(PRODUCER_ID_GAP, (Long.MAX_VALUE - state.nextProducerId()) / 2),
+                        state.producerIdsPassed(),
+                        state.retired(),
+                        incidents,
+                        // The lost records may have ended any operation, so none is resumed.
+                        OperationTable.EMPTY)
+                .with(bucket);
     }
 
     /**

@@ -1,10 +1,14 @@
 package io.kagami.broker.tools.bucket;
 
 import io.kagami.broker.bucket.collect.Deletions;
+import io.kagami.broker.bucket.format.Point;
 import io.kagami.broker.bucket.format.PointKey;
+import io.kagami.broker.bucket.format.PointState;
 import io.kagami.broker.bucket.format.Points;
+import io.kagami.broker.bucket.round.OnlyCopy;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
+import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.broker.tools.command.StorageTool;
 import io.kagami.mirror.Texts;
@@ -34,6 +38,9 @@ final class DeleteCommand implements BucketCommand.Subcommand {
     @Option(names = "--yes")
     private boolean yes;
 
+    @Option(names = "--accept-loss")
+    private boolean acceptLoss;
+
     @Mixin
     private Report report;
 
@@ -55,6 +62,7 @@ final class DeleteCommand implements BucketCommand.Subcommand {
             throw new CommandRefused(Printable.of(prefix) + " has no backup. The list command shows the clusters.");
         }
         requireQuiet(session, points, usage.times.getMax());
+        requireOtherCopy(session, points);
         String content = Report.count(points.size(), "point") + " and " + Progress.size(usage.sizes.getSum())
                 + " of the cluster " + Printable.of(prefix);
         confirm(session, content);
@@ -71,6 +79,7 @@ final class DeleteCommand implements BucketCommand.Subcommand {
         deletions.requireAll();
         requireUnpinned(session, " Its other points are deleted.");
         deletions.deleteData(prefix, Long.MAX_VALUE, any -> true);
+        session.points().unpin(Points.inheritedPinName(prefix));
         report.print(
                 out,
                 Report.object(
@@ -104,6 +113,24 @@ final class DeleteCommand implements BucketCommand.Subcommand {
             throw new CommandRefused(
                     "The cluster is pinned by " + Texts.named(pins, pin -> Printable.of(pin.name())) + "." + state
                             + " Unless a recovery needs them, remove the pins with pin NAME --off, and try again.");
+        }
+    }
+
+    /** A cluster that has stopped writing may only be down for now. */
+    private void requireOtherCopy(BucketSession session, List<PointKey> points) throws BucketException {
+        if (acceptLoss || points.isEmpty()) {
+            return;
+        }
+        String remedy = " If that cluster will never run again under this name, add --accept-loss.";
+        try {
+            Point newest = session.points().read(points.get(points.size() - 1));
+            if (newest.heads().values().stream().anyMatch(BucketHead::isOffloaded)) {
+                throw new CommandRefused("The bucket may have the only copy of the offloaded records of "
+                        + OnlyCopy.topics(PointState.withoutSecrets(newest), newest.heads()) + "." + remedy);
+            }
+        } catch (BucketException e) {
+            throw new CommandRefused("The newest point is unreadable, so the cluster may have offloaded records: "
+                    + e.getMessage() + "." + remedy);
         }
     }
 

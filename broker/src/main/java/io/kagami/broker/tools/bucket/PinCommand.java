@@ -27,6 +27,9 @@ final class PinCommand implements BucketCommand.Subcommand {
     @Option(names = "--off")
     private boolean off;
 
+    @Option(names = "--accept-loss")
+    private boolean acceptLoss;
+
     @Mixin
     private Report report;
 
@@ -62,6 +65,11 @@ final class PinCommand implements BucketCommand.Subcommand {
             throw new CommandRefused("There is no pin " + name + (existing.isEmpty() ? "" : " in that cluster")
                     + ". The list command shows the pins.");
         }
+        if (Points.isReserved(name) && !acceptLoss) {
+            throw new CommandRefused("The pin " + name
+                    + " may keep the only copy of records that a cluster serves or has salvaged. A running cluster releases a used-by pin by itself."
+                    + " If nobody needs those records any more, add --accept-loss.");
+        }
         session.store().delete(pins.stream().map(Points.Pin::path).toList());
         return pins.get(0).point();
     }
@@ -69,6 +77,9 @@ final class PinCommand implements BucketCommand.Subcommand {
     private PointKey pin(BucketSession session, List<Points.Pin> existing) throws BucketException {
         if (name.equalsIgnoreCase("latest")) {
             throw CommandRefused.usage("latest means the newest point. Choose another name.");
+        }
+        if (Points.isReserved(name)) {
+            throw CommandRefused.usage("clusters use that name's prefix for their own pins. Choose another name.");
         }
         Point point = PointChoice.of(session, at, each -> each.key().complete()).point();
         if (existing.stream().anyMatch(pin -> !pin.point().equals(point.key()))) {

@@ -45,6 +45,10 @@ record PointChoice(Point point, Optional<PointKey> lastComplete) {
         PointChoice choice = named.isPresent()
                 ? named.get()
                 : newestOf(session, newest ? session.history() : until(session, time.getAsLong(), nowMs), acceptable);
+        if (!choice.point.metadata().hasRemaining()) {
+            throw new CommandRefused(
+                    "That pin keeps only records, and no point of a cluster. The list command shows the points.");
+        }
         PointKey key = choice.point.key();
         if (!key.prefix().startsWith(Objects.requireNonNullElse(session.options().cluster, ""))) {
             throw new CommandRefused(

@@ -77,7 +77,7 @@ class BackupStatusTest {
     void aBrokerWithAnotherDirectoryFailsTheProbe() {
         MemoryStore store = new MemoryStore();
         store.objects.put("shared", new byte[1]);
-        BucketAccess access = new BucketAccess(CONFIG, Optional.of(store), null);
+        BucketAccess access = new BucketAccess(CONFIG, Optional.of(store), null, List::of);
 
         assertThat(access.probe(2, URL, "shared").toCompletableFuture().join()).isEmpty();
         assertThat(access.probe(2, URL, "other").toCompletableFuture().join())
