@@ -6,6 +6,8 @@ import io.kagami.mirror.config.Settings;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.align.CopyBack;
 import io.kagami.mirror.core.config.DestinationConfigs;
+import io.kagami.mirror.core.config.EffectiveConfigs;
+import io.kagami.mirror.core.config.Offloading;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.RoleRules;
 import io.kagami.mirror.core.role.Verdict;
@@ -179,6 +181,13 @@ public sealed class MirrorContext permits LeaderContext {
                 cluster().configs()::defaultValue,
                 config().propertiesExclude()::includes,
                 cluster().configs()::problem);
+    }
+
+    /** See {@link Offloading#begin}. */
+    public Map<String, String> offloadOverrides(
+            String topic, Map<String, String> overrides, Optional<EffectiveConfigs> source) {
+        return Offloading.begin(
+                destinationConfigs(overrides), config().offload().includes(topic), source);
     }
 
     /** Whether the destination topic is compacted, by an override or by the broker's default. */

@@ -7,6 +7,7 @@ import io.kagami.broker.config.ConfigEdits.Changes;
 import io.kagami.broker.config.ConfigEdits.Keys;
 import io.kagami.broker.config.GroupConfigs;
 import io.kagami.broker.config.LoggerConfigs;
+import io.kagami.broker.config.TieringRules;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.config.TopicDefaults;
 import io.kagami.broker.metadata.Cluster;
@@ -25,6 +26,7 @@ import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.config.HeldRecords;
+import io.kagami.mirror.core.config.Offloading;
 import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.protocol.MirrorResource;
 import io.kagami.protocol.Request;
@@ -201,6 +203,8 @@ final class AlterConfigsHandler {
                 .or(() -> asked.changes().collect(new TopicKeys(now, TopicDefaults.of(cluster, options)), now, changes))
                 .or(() -> unalterable(asked.name()))
                 .or(() -> TopicConfigs.problem(ConfigEdits.after(now, changes))
+                        .or(() -> new TieringRules(cluster, options)
+                                .problem(asked.name(), now, ConfigEdits.after(now, changes)))
                         .map(problem -> refusal(Errors.INVALID_CONFIG, problem)))
                 .or(() -> OwnTopics.refusal(asked.name(), changes))
                 .or(() -> topic == null ? missing(asked.name()) : sourceDecides(topic, changes))
@@ -252,7 +256,7 @@ final class AlterConfigsHandler {
         }
         TopicSelector own = MirrorConfig.stored(mirror.configs()).propertiesExclude();
         List<String> theirs = changes.keySet().stream()
-                .filter(key -> !own.includes(key))
+                .filter(key -> !own.includes(key) && !Offloading.KEYS.contains(key))
                 .filter(key -> !Objects.equals(changes.get(key), topic.configs().get(key)))
                 .sorted()
                 .toList();
@@ -301,12 +305,15 @@ final class AlterConfigsHandler {
                         .toList());
     }
 
-    /** Removes the overrides that the request omits, except the markers that protect held records. */
+    /** Removes the overrides that the request omits, except the markers that protect held records, and an offloading that the client does not know of. */
     private static Optional<Refusal> replacement(
             Collection<AlterConfigsRequestData.AlterableConfig> configs,
             Map<String, String> overrides,
             Map<String, String> changes) {
+        boolean keepsOffloading = Offloading.isTrue(overrides.get(Offloading.ENABLE))
+                && configs.stream().noneMatch(config -> config.name().equals(Offloading.ENABLE));
         overrides.keySet().stream()
+                .filter(key -> !(keepsOffloading && Offloading.KEYS.contains(key)))
                 .filter(key -> !key.equals(RetentionRules.START_HELD) && !RetentionRules.HIDDEN_MARKERS.contains(key))
                 .forEach(key -> changes.put(key, null));
         configs.forEach(config -> changes.put(config.name(), config.value()));

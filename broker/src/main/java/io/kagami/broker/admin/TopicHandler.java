@@ -1,5 +1,6 @@
 package io.kagami.broker.admin;
 
+import io.kagami.broker.config.TieringRules;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.config.TopicDefaults;
 import io.kagami.broker.metadata.Cluster;
@@ -220,7 +221,7 @@ final class TopicHandler {
         return Optional.empty();
     }
 
-    private static Optional<Refusal> badConfigs(CreatableTopic topic, Map<String, String> configs) {
+    private Optional<Refusal> badConfigs(CreatableTopic topic, Map<String, String> configs) {
         List<String> nulls = topic.configs().stream()
                 .filter(config -> config.value() == null)
                 .map(CreatableTopicConfig::name)
@@ -229,7 +230,9 @@ final class TopicHandler {
             return refuse(
                     Errors.INVALID_CONFIG, "Null value not supported for topic configs: " + String.join(",", nulls));
         }
-        return TopicConfigs.problem(configs).map(problem -> new Refusal(Errors.INVALID_CONFIG.code(), problem));
+        return TopicConfigs.problem(configs)
+                .or(() -> new TieringRules(cluster, options).problem(topic.name(), Map.of(), configs))
+                .map(problem -> new Refusal(Errors.INVALID_CONFIG.code(), problem));
     }
 
     private CreatableTopicResult created(CreatableTopic topic, Uuid id, Map<String, String> configs) {

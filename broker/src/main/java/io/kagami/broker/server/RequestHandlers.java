@@ -12,6 +12,7 @@ import io.kagami.broker.admin.StreamsTopics;
 import io.kagami.broker.bucket.Backup;
 import io.kagami.broker.bucket.collect.Upkeep;
 import io.kagami.broker.bucket.round.OnlyCopy;
+import io.kagami.broker.config.BrokerKey;
 import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.config.ListenerSecurityConfig;
 import io.kagami.broker.core.group.GroupSettings;
@@ -178,7 +179,7 @@ public final class RequestHandlers {
                         options.groupOptions(),
                         options.txnOptions(),
                         node.clocks()));
-        families.add(logHandlers(fetch));
+        families.add(logHandlers(fetch, timer));
         families.add(quorum.handlers());
         families.add(groups.handlers());
         ShareLeader shareLeader = startShareLeader(calls, groups.groups());
@@ -197,7 +198,9 @@ public final class RequestHandlers {
         MirrorCredentials credentials = config.mirrorSecurity().credentials(new ClusterMembership(cluster));
         storage.files().addKeyFile(credentials, cluster, config.metadataDir());
         ConfigAdmission admission = new ConfigAdmission(
-                credentials, feature -> cluster.image().brokers().supports(feature));
+                credentials,
+                feature -> cluster.image().brokers().supports(feature),
+                Boolean.parseBoolean(BrokerKey.REMOTE_STORAGE.valueIn(config)));
         ShardContext shards =
                 new ShardContext(cluster, partitions, calls, node.clocks().wall());
         MetadataOptions metadataOptions = metadataOptions();
@@ -304,9 +307,9 @@ public final class RequestHandlers {
         return leader;
     }
 
-    private Map<Short, Handler> logHandlers(FetchHandler fetch) {
+    private Map<Short, Handler> logHandlers(FetchHandler fetch, Timer timer) {
         OffsetsHandler offsets =
-                new OffsetsHandler(partitions, node.options().heap().inflatedBytesMax());
+                new OffsetsHandler(partitions, timer, node.options().heap().inflatedBytesMax());
         LogDirsHandler directories = new LogDirsHandler(storage.logs(), partitions, storage.moves()::look);
         return Map.of(
                 ApiKeys.API_VERSIONS.id,

@@ -111,7 +111,7 @@ class ReadCommittedTest {
                 clock,
                 ReplicationThrottle.NONE,
                 null);
-        offsets = new OffsetsHandler(table, 1 << 20);
+        offsets = new OffsetsHandler(table, timer, 1 << 20);
         partition = table.get("t", 0).orElseThrow();
     }
 
@@ -455,7 +455,7 @@ class ReadCommittedTest {
                 InstantSource.system(),
                 ReplicationThrottle.NONE,
                 null);
-        offsets = new OffsetsHandler(partitions, 1 << 20);
+        offsets = new OffsetsHandler(partitions, timer, 1 << 20);
         logs.close();
         assertThatThrownBy(() -> stale.read(0, 1, 1, true)).isInstanceOf(StaleViewException.class);
 

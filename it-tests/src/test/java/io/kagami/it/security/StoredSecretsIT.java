@@ -130,7 +130,7 @@ class StoredSecretsIT {
                 new SecurityPolicy.AllowList(List.of(dir), dir.resolve("key"), urls, List.of(), List.of()),
                 List.of(),
                 MirrorCredentials.Membership.SINGLE_NODE);
-        admission = new ConfigAdmission(credentials, feature -> true);
+        admission = new ConfigAdmission(credentials, feature -> true, false);
         group = Transports.newGroup(1, "stored-secrets");
     }
 

@@ -22,6 +22,7 @@ import org.apache.kafka.common.protocol.Errors;
  * @param rangeBytesMax {@code fetch.max.bytes} if it is set; otherwise a catch-up chooses its sizes
  * @param discovery what is started without being named, or null when {@code topics.include} is not set
  * @param priority {@code priority.topics}
+ * @param offload {@code topics.offload}
  * @param startPosition {@code topics.start.position}
  * @param haltOnRetentionGap {@code retention.gap.policy} is {@code halt}
  * @param quarantine {@code bad.batch.policy} is {@code quarantine}
@@ -51,6 +52,7 @@ public record MirrorConfig(
         TopicSelector discovery,
         TopicSelector exclude,
         TopicSelector priority,
+        TopicSelector offload,
         StartPosition startPosition,
         boolean haltOnRetentionGap,
         boolean quarantine,

@@ -61,6 +61,7 @@ public final class MirrorConfigReader {
                 has(MirrorKey.TOPICS_INCLUDE) ? TopicSelector.of(patterns(MirrorKey.TOPICS_INCLUDE), excludes) : null,
                 TopicSelector.of(List.of(), excludes),
                 TopicSelector.of(patterns(MirrorKey.PRIORITY_TOPICS), List.of()),
+                TopicSelector.of(patterns(MirrorKey.TOPICS_OFFLOAD), List.of()),
                 startPosition(),
                 either(MirrorKey.RETENTION_GAP, "continue", "halt"),
                 either(MirrorKey.BAD_BATCH, "halt", "quarantine"),

@@ -99,6 +99,12 @@ public enum MirrorKey {
             "",
             ConfigDef.Type.LIST,
             "Regular expressions for topics that catch up first. While one of them lags, other topics are not fetched."),
+    TOPICS_OFFLOAD(
+            "topics.offload",
+            "",
+            ConfigDef.Type.LIST,
+            "Regular expressions for mirror topics that get remote.storage.enable=true, unless they are compacted or have their own value. "
+                    + "A topic that no longer matches keeps it."),
     PROPERTIES_EXCLUDE(
             "topic.properties.exclude",
             "follower.replication.throttled.replicas,leader.replication.throttled.replicas,"

@@ -2,7 +2,7 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.config.MirrorKey;
-import io.kagami.mirror.core.config.EffectiveConfigs;
+import io.kagami.mirror.core.config.Offloading;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.loop.MirrorExecutor;
@@ -390,12 +390,12 @@ public final class Syncs {
                 : groupFindings(topics).stream().map(MirrorFinding::notice).distinct();
     }
 
-    /** Whether the topic config is excluded, or belongs to a feature that Kagami does not have. */
+    /** Whether the topic config is excluded, or belongs to a feature that this cluster does not have. */
     private boolean isExpected(Notice difference) {
         String key = difference.values().get("config");
         return difference.is(StatusCode.CONFIG_EXCLUDED)
                 || (difference.is(StatusCode.CONFIG_REFUSED)
-                        && (key.equals(EffectiveConfigs.TIERED)
+                        && (key.equals(Offloading.ENABLE)
                                 || !mirror.cluster().configs().names().contains(key)));
     }
 

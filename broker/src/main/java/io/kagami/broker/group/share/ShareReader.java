@@ -6,11 +6,13 @@ import io.kagami.broker.group.share.core.Acquisition;
 import io.kagami.broker.group.share.core.ShareRules;
 import io.kagami.broker.group.share.core.ShareWindow;
 import io.kagami.broker.partition.Partition;
+import io.kagami.broker.partition.api.fetch.DownloadWaits;
 import io.kagami.broker.partition.api.fetch.FetchReader;
 import io.kagami.broker.partition.api.fetch.TimeLookup;
 import io.kagami.broker.partition.core.Watermarks;
 import io.kagami.log.LogSlice;
 import io.kagami.log.LogView;
+import io.kagami.log.NotLocalException;
 import io.kagami.mirror.core.group.ShareState;
 import io.kagami.protocol.codec.SliceRecords;
 import java.io.IOException;
@@ -168,6 +170,11 @@ public final class ShareReader {
             cancel.run();
             group.run(() -> shared.cancel(wake));
         };
+    }
+
+    /** As {@link #await}, after a read that needs the bucket. */
+    public Runnable awaitDownload(DownloadWaits downloads, NotLocalException miss, Runnable wake) {
+        return downloads.await(partition, offset, miss, wake);
     }
 
     public void logFailure(Exception failure) {

@@ -2,6 +2,7 @@ package io.kagami.broker.mirror.ports;
 
 import io.kagami.broker.config.ConfigContext;
 import io.kagami.broker.config.GroupConfigs;
+import io.kagami.broker.config.TieringRules;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.Placement;
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -90,7 +91,8 @@ public final class ClusterMetadataPort implements LocalCluster {
         this.cluster = cluster;
         this.replicationFactor = replicationFactor;
         this.leadership = new ClusterLeadership(cluster);
-        this.topicConfigs = new TopicConfigsPort(cluster, topicDefaults, partitions.cleaning());
+        this.topicConfigs =
+                new TopicConfigsPort(cluster, topicDefaults, partitions.cleaning(), new TieringRules(cluster, configs));
         this.acls = acls;
         this.quotas = quotas;
         this.groupConfigs = new GroupConfigsPort(cluster, new GroupConfigs(cluster, configs));

@@ -1,11 +1,13 @@
 package io.kagami.broker.mirror.ports;
 
+import io.kagami.broker.config.TieringRules;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.ConfigRecord.TopicConfigChanged;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.CleaningGate;
 import io.kagami.log.LogOptions;
+import io.kagami.mirror.core.config.Offloading;
 import io.kagami.mirror.core.cut.CutHold;
 import io.kagami.mirror.ports.LocalConfigs;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -22,13 +24,16 @@ final class TopicConfigsPort implements LocalConfigs {
     private final Cluster cluster;
     private final Supplier<Map<String, String>> topicDefaults;
     private final CleaningGate cleaning;
+    private final TieringRules tiering;
 
     /** Consecutive topics of a sync usually have equal configs. */
     private volatile Parsed lastCleaning;
 
     private record Parsed(Map<String, String> configs, LogOptions options) {}
 
-    TopicConfigsPort(Cluster cluster, Supplier<Map<String, String>> topicDefaults, CleaningGate cleaning) {
+    TopicConfigsPort(
+            Cluster cluster, Supplier<Map<String, String>> topicDefaults, CleaningGate cleaning, TieringRules tiering) {
+        this.tiering = tiering;
         this.cluster = cluster;
         this.topicDefaults = topicDefaults;
         this.cleaning = cleaning;
@@ -36,7 +41,11 @@ final class TopicConfigsPort implements LocalConfigs {
 
     @Override
     public String problem(String key, String value) {
-        return TopicConfigs.problem(Map.of(key, value)).orElse(null);
+        return TopicConfigs.problem(Map.of(key, value))
+                .or(() -> key.equals(Offloading.ENABLE) && Offloading.isTrue(value)
+                        ? tiering.unavailable()
+                        : Optional.empty())
+                .orElse(null);
     }
 
     @Override

@@ -18,6 +18,7 @@ public final class Admissions {
                                 List.of(), directory.resolve("mirror-secrets.key"), List.of(), List.of(), List.of()),
                         List.of(),
                         MirrorCredentials.Membership.SINGLE_NODE),
-                feature -> true);
+                feature -> true,
+                false);
     }
 }

@@ -8,6 +8,7 @@ import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.PatternAdvice;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.config.Offloading;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.credentials.SecretReuse;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -53,7 +54,9 @@ public final class ConfigAdmission {
             MirrorKey.FAILOVER_MODE,
             Feature.STORED_FAILOVER,
             MirrorKey.FAILOVER_GAP,
-            Feature.STORED_FAILOVER));
+            Feature.STORED_FAILOVER,
+            MirrorKey.TOPICS_OFFLOAD,
+            Feature.BUCKET));
 
     private static final Executor BLOCKING = Tasks.blocking("mirror-config");
 
@@ -67,11 +70,16 @@ public final class ConfigAdmission {
 
     private final MirrorCredentials credentials;
     private final Predicate<Feature> upgraded;
+    private final boolean tiered;
     private final ConnectionChanges connectionChanges;
     private CompletableFuture<?> last = CompletableFuture.completedFuture(null);
 
-    /** @param upgraded whether all nodes have a feature */
-    public ConfigAdmission(MirrorCredentials credentials, Predicate<Feature> upgraded) {
+    /**
+     * @param upgraded whether all nodes have a feature
+     * @param tiered whether the broker has tiered storage
+     */
+    public ConfigAdmission(MirrorCredentials credentials, Predicate<Feature> upgraded, boolean tiered) {
+        this.tiered = tiered;
         this.upgraded = upgraded;
         this.credentials = credentials;
         this.connectionChanges = new ConnectionChanges(credentials);
@@ -123,6 +131,10 @@ public final class ConfigAdmission {
         Map<String, String> configs = merged(unchanged, keys.accepted());
         MirrorConfig config = MirrorConfig.read(configs);
         problems.addAll(config.problems());
+        String offload = MirrorKey.TOPICS_OFFLOAD.key();
+        if (!tiered && !config.offload().isEmpty() && !configs.get(offload).equals(stored.get(offload))) {
+            problems.add(offload + " needs tiered storage; " + Offloading.SET_UP);
+        }
         if (config.keepsCut()
                 && configs.getOrDefault(MirrorKey.FAILOVER_CONSISTENT.key(), "")
                         .trim()
@@ -220,6 +232,7 @@ public final class ConfigAdmission {
                     case TOPICS_INCLUDE,
                             TOPICS_EXCLUDE,
                             PRIORITY_TOPICS,
+                            TOPICS_OFFLOAD,
                             GROUPS_INCLUDE,
                             GROUPS_EXCLUDE,
                             LOGINS_EXCLUDE,
@@ -232,7 +245,10 @@ public final class ConfigAdmission {
         } catch (IllegalArgumentException e) {
             return List.of(e.getMessage());
         }
-        return key == MirrorKey.TOPICS_INCLUDE || key == MirrorKey.TOPICS_EXCLUDE || key == MirrorKey.PRIORITY_TOPICS
+        return key == MirrorKey.TOPICS_INCLUDE
+                        || key == MirrorKey.TOPICS_EXCLUDE
+                        || key == MirrorKey.PRIORITY_TOPICS
+                        || key == MirrorKey.TOPICS_OFFLOAD
                 ? patterns.stream()
                         .flatMap(pattern -> PatternAdvice.topicError(pattern).stream())
                         .toList()

@@ -44,6 +44,8 @@ public record DestinationConfigs(
         Predicate<String> untouched = excluded.or(RetentionRules.MARKERS::contains);
         return ConfigRules.compare(source.overridesFor(defaults), overrides, untouched, accepted, defaults, problem)
                 .stream()
+                // A refusal remains, because it tells the operator that a tiered topic stays on the disks.
+                .filter(change -> !Offloading.KEYS.contains(change.key()) || change.action() == Action.REFUSED)
                 .map(change -> change.action() == Action.HELD && unread.test(change.key())
                         ? new Change(change.key(), change.value(), Action.APPLY, null)
                         : change)

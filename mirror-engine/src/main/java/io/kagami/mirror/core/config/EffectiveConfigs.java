@@ -14,7 +14,6 @@ import java.util.function.UnaryOperator;
  * @param overridden the keys that are set on the topic itself
  */
 public record EffectiveConfigs(Map<String, String> values, Set<String> overridden) {
-    public static final String TIERED = "remote.storage.enable";
 
     /** Kafka 3.6 split this limit into the next two, and Kafka 4.0 removed it. */
     private static final String TIMESTAMP_DIFFERENCE = "message.timestamp.difference.max.ms";
@@ -67,7 +66,7 @@ public record EffectiveConfigs(Map<String, String> values, Set<String> overridde
     }
 
     public boolean isTiered() {
-        return Boolean.parseBoolean(values.get(TIERED));
+        return Boolean.parseBoolean(values.get(Offloading.ENABLE));
     }
 
     /** Whether an application can notice a different value. */

@@ -284,6 +284,7 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
                 && local.value(key) != null
                 && !local.excluded().test(key)
                 && !RetentionRules.MARKERS.contains(key)
+                && !Offloading.KEYS.contains(key)
                 && !RetentionRules.placeholderKeys(local).contains(key);
     }
 

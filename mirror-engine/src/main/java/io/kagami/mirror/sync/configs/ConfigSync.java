@@ -408,6 +408,9 @@ public final class ConfigSync {
                             : pinsByInputs.computeIfAbsent(
                                     List.of(destination.overrides(), cleaningValues.getOrDefault(topic, Map.of())),
                                     inputs -> pins(topic)));
+            if (coordinating && isActive(topic)) {
+                changes.putAll(mirror.offloadOverrides(topic, destination.overrides(), Optional.empty()));
+            }
             if (heldStarts.contains(topic) && !RetentionRules.isStartHeld(destination)) {
                 changes.put(RetentionRules.START_HELD, "true");
             }
@@ -423,7 +426,8 @@ public final class ConfigSync {
             boolean byOperator = configs.last(topic).equals(accepted.remove(topic));
             boolean accept = byOperator || acceptsAll();
             boolean restoring = mirror.isRestoring(topic);
-            Map<String, String> changes = new HashMap<>();
+            Map<String, String> changes =
+                    new HashMap<>(mirror.offloadOverrides(topic, destination.overrides(), Optional.ofNullable(read)));
             if (read == null) {
                 changes.putAll(configs.last(topic).isEmpty() ? placeholders(destination) : Map.of());
             } else if (!restoring || restored.remove(topic) || byOperator) {

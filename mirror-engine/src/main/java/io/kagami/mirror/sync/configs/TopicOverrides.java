@@ -16,6 +16,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
@@ -50,15 +51,12 @@ public final class TopicOverrides {
             Map<EffectiveConfigs, List<Change>> changes = new HashMap<>();
             for (String topic : topics) {
                 EffectiveConfigs source = found.configs().get(topic);
-                byTopic.put(
-                        topic,
+                Map<String, String> overrides = new TreeMap<>(
                         source == null
-                                ? new Initial(RetentionRules.placeholders(blank), unreadWarning(topic))
-                                : new Initial(
-                                        usable(
-                                                topic,
-                                                changes.computeIfAbsent(source, alike -> blank.changes(alike, true))),
-                                        null));
+                                ? RetentionRules.placeholders(blank)
+                                : usable(topic, changes.computeIfAbsent(source, alike -> blank.changes(alike, true))));
+                overrides.putAll(mirror.offloadOverrides(topic, overrides, Optional.ofNullable(source)));
+                byTopic.put(topic, new Initial(overrides, source == null ? unreadWarning(topic) : null));
             }
             done.accept(byTopic);
         });

@@ -61,7 +61,7 @@ class ConfigAdmissionTest {
                         List.of(allowed), keyFile, List.of("http://127.0.0.1:1/token"), List.of(KERBEROS), List.of()),
                 List.of(),
                 () -> clusterNodeId);
-        admission = new ConfigAdmission(credentials, feature -> true);
+        admission = new ConfigAdmission(credentials, feature -> true, false);
         stored = admission
                 .admit(
                         "m",
@@ -105,7 +105,7 @@ class ConfigAdmissionTest {
 
     @Test
     void theKeysOfTheCutAreRefusedUntilAllNodesAreUpgraded() {
-        ConfigAdmission mixed = new ConfigAdmission(credentials, feature -> false);
+        ConfigAdmission mixed = new ConfigAdmission(credentials, feature -> false, false);
         for (Map<String, String> change :
                 List.of(Map.of("failover.consistent", "false"), Map.of("failover.consistent.stall.ms", "60000"))) {
             assertThat(admission.admit("m", stored, change, false).changes()).isEqualTo(change);
@@ -120,7 +120,7 @@ class ConfigAdmissionTest {
 
     @Test
     void theStoredFailoverIsRefusedUntilAllNodesAreUpgraded() {
-        ConfigAdmission mixed = new ConfigAdmission(credentials, feature -> feature.metadataVersion() < 7);
+        ConfigAdmission mixed = new ConfigAdmission(credentials, feature -> feature.metadataVersion() < 7, false);
         for (Map<String, String> change :
                 List.of(Map.of("failover.mode", "covered"), Map.of("failover.offset.gap", "none"))) {
             assertThat(admission.admit("m", stored, change, false).changes()).isEqualTo(change);

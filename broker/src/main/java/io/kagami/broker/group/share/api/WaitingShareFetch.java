@@ -5,6 +5,7 @@ import io.kagami.broker.group.share.ShareReader;
 import io.kagami.broker.group.share.core.Acquisition;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.network.Session;
+import io.kagami.broker.partition.api.fetch.DownloadWaits;
 import io.kagami.broker.partition.api.fetch.FetchReader;
 import io.kagami.log.NotLocalException;
 import io.kagami.log.StaleViewException;
@@ -15,7 +16,6 @@ import io.netty.util.Timeout;
 import io.netty.util.Timer;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +39,13 @@ final class WaitingShareFetch {
     private static final byte RECORD_LIMIT = 1;
 
     /** @param bytesMax of one response, whatever the client allows */
-    record Context(ShareLeader leader, Timer timer, int bytesMax, int inflatedBytesMax, BooleanSupplier stopping) {}
+    record Context(
+            ShareLeader leader,
+            Timer timer,
+            DownloadWaits downloads,
+            int bytesMax,
+            int inflatedBytesMax,
+            BooleanSupplier stopping) {}
 
     private interface Read {
         void run() throws IOException;
@@ -54,6 +60,10 @@ final class WaitingShareFetch {
     private final long deadlineMs;
     private final Map<PartitionId, PartitionData> found = new LinkedHashMap<>();
     private final CompletableFuture<Map<PartitionId, PartitionData>> result = new CompletableFuture<>();
+
+    /** The partitions whose last read needed the bucket. */
+    private final Map<PartitionId, NotLocalException> misses = new LinkedHashMap<>();
+
     private int bytes;
     private int records;
     private boolean waited;
@@ -97,6 +107,7 @@ final class WaitingShareFetch {
             return;
         }
         admitted = false;
+        misses.clear();
         Map<PartitionId, ShareReader> readers = readers();
         long leftMs = deadlineMs - context.leader().nowMs();
         if (leftMs <= 0 || !found.isEmpty() || hasMinBytes(readers)) {
@@ -110,10 +121,15 @@ final class WaitingShareFetch {
             if (found.isEmpty() && request.shareSessionEpoch() == ShareRequestMetadata.INITIAL_EPOCH) {
                 readers.keySet().forEach(key -> found.put(key, empty(key)));
             }
+            misses.forEach((key, miss) -> {
+                if (!miss.isDownloading()) {
+                    fail(key, readers.get(key), miss);
+                }
+            });
             result.complete(found);
         } else {
             waited = true;
-            await(readers.values(), Math.min(leftMs, LOOK_MS));
+            await(readers, Math.min(leftMs, LOOK_MS));
         }
     }
 
@@ -188,24 +204,30 @@ final class WaitingShareFetch {
 
     private void read(PartitionId key, ShareReader reader, Read step) {
         try {
-            if (!found.containsKey(key)) {
+            if (!found.containsKey(key) && !misses.containsKey(key)) {
                 step.run();
             }
-        } catch (IOException | StorageFault | StaleViewException | NotLocalException | MalformedRecords e) {
-            reader.logFailure(e);
-            found.put(
-                    key,
-                    empty(key)
-                            .setErrorCode(Errors.KAFKA_STORAGE_ERROR.code())
-                            .setErrorMessage(Errors.KAFKA_STORAGE_ERROR.message()));
+        } catch (NotLocalException miss) {
+            misses.put(key, miss);
+        } catch (IOException | StorageFault | StaleViewException | MalformedRecords e) {
+            fail(key, reader, e);
         }
+    }
+
+    private void fail(PartitionId key, ShareReader reader, Exception failure) {
+        reader.logFailure(failure);
+        found.put(
+                key,
+                empty(key)
+                        .setErrorCode(Errors.KAFKA_STORAGE_ERROR.code())
+                        .setErrorMessage(Errors.KAFKA_STORAGE_ERROR.message()));
     }
 
     static PartitionData empty(PartitionId key) {
         return new PartitionData().setPartitionIndex(key.partition()).setRecords(FetchReader.empty());
     }
 
-    private void await(Collection<ShareReader> readers, long ms) {
+    private void await(Map<PartitionId, ShareReader> readers, long ms) {
         AtomicBoolean woken = new AtomicBoolean();
         List<Runnable> cancels = new ArrayList<>();
         Runnable wake = () -> {
@@ -218,6 +240,9 @@ final class WaitingShareFetch {
         };
         Timeout timeout = context.timer().newTimeout(due -> wake.run(), ms, TimeUnit.MILLISECONDS);
         cancels.add(timeout::cancel);
-        readers.forEach(reader -> cancels.add(reader.await(wake)));
+        readers.forEach((key, reader) -> cancels.add(
+                misses.containsKey(key)
+                        ? reader.awaitDownload(context.downloads(), misses.get(key), wake)
+                        : reader.await(wake)));
     }
 }

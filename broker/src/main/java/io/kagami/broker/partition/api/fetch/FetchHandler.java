@@ -50,15 +50,22 @@ import org.apache.kafka.common.protocol.Errors;
  *
  * <p>Consumers read up to the high watermark, from the leader unless {@link RackAwareReader} applies. Followers read up to the log end. Batches are never converted to an
  * older format.
+ *
+ * <p>A partition whose records are being read from the bucket has none in the response, and delays no other. If that read fails, its error does not end the
+ * wait, so that clients do not retry in a tight loop.
  */
 public final class FetchHandler implements Handler {
     private static final byte READ_COMMITTED = 1;
+    private static final short STORAGE_ERROR_FROM = 6;
     private static final short LEADER_HINT_FROM = 16;
     private static final short REPLICA_STATE_FROM = 15;
     /** A waiting fetch looks this often whether its connection still exists. */
     private static final long LOOK_MS = 30_000;
     /** Nothing announces that a follower's lease has run out, so a fetch that waits there looks this often. */
     private static final long FOLLOWER_LOOK_MS = 500;
+
+    /** A fetch that has found nothing but offloaded records may wait this long, even if the client allows less, as by Kafka's default. */
+    private static final long BUCKET_WAIT_MS = 500;
 
     /** Where this broker can be reached by the clients of a listener. */
     public record Here(int nodeId, String host, int port) {}
@@ -69,6 +76,7 @@ public final class FetchHandler implements Handler {
 
     private final ReplicationThrottle throttle;
     private final FetchSessions sessions;
+    private final DownloadWaits downloads = new DownloadWaits();
     private final Timer timer;
     private final int bytesMax;
     private final Function<String, Here> here;
@@ -176,7 +184,8 @@ public final class FetchHandler implements Handler {
         private final boolean committed;
         private final int limit;
         private final int bytesMin;
-        private final long deadlineMs;
+        private final long beganMs;
+        private final long waitMs;
         private final CompletableFuture<ApiMessage> answer = new CompletableFuture<>();
         private volatile Round round;
 
@@ -192,7 +201,8 @@ public final class FetchHandler implements Handler {
                     : null;
             this.limit = Math.max(0, Math.min(body.maxBytes(), bytesMax));
             this.bytesMin = Math.min(body.minBytes(), limit);
-            this.deadlineMs = clock.millis() + Math.max(0, body.maxWaitMs());
+            this.beganMs = clock.millis();
+            this.waitMs = Math.max(0, body.maxWaitMs());
         }
 
         /** Reads, and answers when that is enough or the time is over; else waits for the next news. */
@@ -202,6 +212,7 @@ public final class FetchHandler implements Handler {
             Predicate<String> readable = readableTopics(session.access());
             long bytes = 0;
             boolean enough = turn.isEmpty();
+            boolean missed = false;
             for (Wanted wanted : turn.partitions()) {
                 int left = (int) Math.max(0, Math.min(wanted.bytesMax(), limit - bytes));
                 Found each = read(wanted, readable, left, bytes == 0);
@@ -211,11 +222,14 @@ public final class FetchHandler implements Handler {
                 asked.add(wanted);
                 found.add(each);
                 bytes += each.bytes();
-                enough |= each.atOnce() || (follower != null && wanted.lacksHighWatermark(each.data()));
+                missed |= each.miss().isPresent();
+                enough |= (each.atOnce() && each.miss().isEmpty())
+                        || (follower != null && wanted.lacksHighWatermark(each.data()));
             }
-            long leftMs = deadlineMs - clock.millis();
+            boolean needsBucket = missed && bytes == 0;
+            long leftMs = beganMs + Math.max(waitMs, needsBucket ? BUCKET_WAIT_MS : 0) - clock.millis();
             boolean over = leftMs <= 0 || session.closed() || stopping.get();
-            if (enough || over || bytes >= bytesMin || anyMore(found)) {
+            if (enough || over || (bytes >= bytesMin && !needsBucket) || anyMore(found)) {
                 if (bytes > 0 && !quota.test((int) bytes)) {
                     found.forEach(each -> withholdRecords(each.data()));
                 } else {
@@ -270,6 +284,10 @@ public final class FetchHandler implements Handler {
                         && follower == null) {
                     nameLeader(endpoints);
                 }
+                if (version < STORAGE_ERROR_FROM && each.miss().isPresent() && each.atOnce()) {
+                    // These clients do not know that KAFKA_STORAGE_ERROR is retriable.
+                    each.data().setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
+                }
                 data.put(asked.get(i), each.data());
             }
             FetchResponseData response = turn.answer(data);
@@ -299,6 +317,10 @@ public final class FetchHandler implements Handler {
                 for (int i = 0; i < found.size(); i++) {
                     Found each = found.get(i);
                     Partition partition = each.partition();
+                    if (each.miss().isPresent()) {
+                        cancels.add(downloads.await(
+                                partition, asked.get(i).offset(), each.miss().get(), this::wake));
+                    }
                     long known = asked.get(i).highWatermark();
                     if (follower != null && known != ReadLease.NO_OFFER) {
                         cancels.add(partition.onChange(known, this::wake));

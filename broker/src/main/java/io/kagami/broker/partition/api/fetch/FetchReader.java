@@ -11,6 +11,7 @@ import io.kagami.log.LogSlice;
 import io.kagami.log.LogView;
 import io.kagami.log.LogView.EpochEnd;
 import io.kagami.log.NotLocalException;
+import io.kagami.log.RemoteLog;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
 import io.kagami.protocol.codec.SliceRecords;
@@ -42,6 +43,7 @@ public final class FetchReader {
      * @param more whether the log goes on behind these bytes, so that waiting for an append has no point; ask before they are released
      * @param end the high watermark that was seen, for a follower the log end, or -1: where to wait for news
      * @param readAhead see {@link LogSlice#readAhead}
+     * @param miss present if the records are in the bucket, and cannot be sent yet
      */
     record Found(
             PartitionData data,
@@ -49,9 +51,10 @@ public final class FetchReader {
             int bytes,
             BooleanSupplier more,
             long end,
-            Optional<Runnable> readAhead) {
+            Optional<Runnable> readAhead,
+            Optional<NotLocalException> miss) {
         Found(PartitionData data, Partition partition, int bytes, BooleanSupplier more, long end) {
-            this(data, partition, bytes, more, end, Optional.empty());
+            this(data, partition, bytes, more, end, Optional.empty(), Optional.empty());
         }
 
         /** Reads ahead once the records are sent, while the consumer processes them. */
@@ -130,16 +133,17 @@ public final class FetchReader {
         }
         try {
             return readLog(wanted, partition, committed, bytesMax, atLeastOne);
-        } catch (StorageFault | StaleViewException | NotLocalException e) {
+        } catch (StorageFault | StaleViewException e) {
             logFailure(partition, wanted.offset(), e);
             return failed(wanted, partition, Errors.KAFKA_STORAGE_ERROR);
         }
     }
 
-    /** Clients retry until damage is repaired, and the repair logs it once. Views are stale while it replaces a segment. */
+    /** Clients retry until damage is repaired, and the repair logs it once. Views are stale while it replaces a segment. A failing bucket is a finding. */
     public static void logFailure(Partition partition, long offset, Exception failure) {
-        boolean expected =
-                failure instanceof StaleViewException || (failure instanceof StorageFault fault && fault.isDamage());
+        boolean expected = failure instanceof StaleViewException
+                || failure instanceof NotLocalException
+                || (failure instanceof StorageFault fault && fault.isDamage());
         (expected ? LOG.atDebug() : LOG.atWarn())
                 .setCause(failure)
                 .log("A fetch of {} at offset {} failed: {}", partition, offset, failure.getMessage());
@@ -199,11 +203,23 @@ public final class FetchReader {
         if (offset >= upper || (bytesMax <= 0 && !atLeastOne)) {
             return new Found(data, partition, 0, () -> false, marks.high());
         }
-        Optional<LogSlice> slice = view.readForConsumer(offset, upper, Math.max(0, bytesMax), atLeastOne);
-        if (slice.isEmpty()) {
-            return new Found(data, partition, 0, () -> false, marks.high());
+        try {
+            Optional<LogSlice> slice = view.readForConsumer(offset, upper, Math.max(0, bytesMax), atLeastOne);
+            return slice.isEmpty()
+                    ? new Found(data, partition, 0, () -> false, marks.high())
+                    : withRecords(data, partition, view, slice.get(), committed, upper);
+        } catch (NotLocalException miss) {
+            if (!miss.isDownloading()) {
+                logFailure(partition, offset, miss);
+                data = failed(wanted, partition, Errors.KAFKA_STORAGE_ERROR).data();
+            }
+            // No append changes this result.
+            return new Found(data, partition, 0, () -> false, Long.MAX_VALUE, Optional.empty(), Optional.of(miss));
         }
-        LogSlice bytes = slice.get();
+    }
+
+    private static Found withRecords(
+            PartitionData data, Partition partition, LogView view, LogSlice bytes, boolean committed, long upper) {
         try {
             if (committed) {
                 data.setAbortedTransactions(aborted(view, bytes));
@@ -214,8 +230,9 @@ public final class FetchReader {
                     partition,
                     bytes.sizeInBytes(),
                     () -> more(view, bytes, upper),
-                    marks.high(),
-                    bytes.readAhead());
+                    data.highWatermark(),
+                    bytes.readAhead(),
+                    Optional.empty());
         } catch (RuntimeException e) {
             bytes.close();
             throw e;
@@ -224,6 +241,9 @@ public final class FetchReader {
 
     /** Whether the log goes on behind the slice, below the limit: in a later segment, or beyond the byte limit. */
     public static boolean more(LogView view, LogSlice slice, long upper) {
+        if (slice instanceof RemoteLog.Slice cached) {
+            return cached.endOffset() < upper;
+        }
         Optional<LogSlice> last;
         try {
             last = view.read(upper - 1, upper, 1, true);

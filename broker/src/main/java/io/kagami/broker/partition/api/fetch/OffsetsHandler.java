@@ -1,5 +1,7 @@
 package io.kagami.broker.partition.api.fetch;
 
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.network.Session;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
@@ -10,8 +12,10 @@ import io.kagami.log.LogView.TimestampOffset;
 import io.kagami.log.NotLocalException;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
+import io.kagami.mirror.core.config.Offloading;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.records.MalformedRecords;
+import io.netty.util.Timer;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -43,7 +47,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>By time the answer is exact to the record, also inside a compressed batch and where times are out of order. The epoch beside an
  * offset is the one of the record there (for the end: of the record before it; in an empty log the leader epoch) from the epoch history, not the partition's leader epoch:
- * on a mirrored partition that one lies above every batch. Without tiered storage -5 and -6 answer -1.
+ * on a mirrored partition that one lies above every batch. Only offloaded records count as tiered, and not those of a mere backup.
  */
 public final class OffsetsHandler {
     private static final Logger LOG = LoggerFactory.getLogger(OffsetsHandler.class);
@@ -58,10 +62,15 @@ public final class OffsetsHandler {
     private static final short EPOCH_FROM = 4;
     private static final short OFFSET_NOT_AVAILABLE_FROM = 5;
 
+    /** The connection's later responses wait too. A download outlasts the timeout, so a retry continues the lookup. */
+    private static final int BUCKET_WAIT_MS = 10_000;
+
     private final Partitions partitions;
+    private final Timer timer;
     private final int inflatedBytesMax;
 
-    public OffsetsHandler(Partitions partitions, int inflatedBytesMax) {
+    public OffsetsHandler(Partitions partitions, Timer timer, int inflatedBytesMax) {
+        this.timer = timer;
         this.partitions = partitions;
         this.inflatedBytesMax = inflatedBytesMax;
     }
@@ -71,6 +80,7 @@ public final class OffsetsHandler {
         ListOffsetsRequestData body = (ListOffsetsRequestData) request.body();
         boolean committed = body.isolationLevel() == READ_COMMITTED;
         ListOffsetsResponseData response = new ListOffsetsResponseData();
+        WaitingLookups lookups = new WaitingLookups(session);
         Map<String, Set<Integer>> searched = new HashMap<>();
         for (ListOffsetsTopic topic : body.topics()) {
             Set<Integer> seen = new HashSet<>();
@@ -85,18 +95,22 @@ public final class OffsetsHandler {
                     boolean repeated = (wanted.timestamp() >= 0 || wanted.timestamp() == MAX_TIMESTAMP)
                             && !searched.computeIfAbsent(topic.name(), name -> new HashSet<>())
                                     .add(wanted.partitionIndex());
+                    int index = answers.partitions().size();
+                    // The timeout stays if the lookup does not end in time.
                     answers.partitions()
-                            .add(
-                                    repeated
-                                            ? offsetError(wanted, Errors.INVALID_REQUEST)
-                                            : listOne(topic.name(), wanted, request.version(), committed));
+                            .add(offsetError(wanted, repeated ? Errors.INVALID_REQUEST : Errors.REQUEST_TIMED_OUT));
+                    if (!repeated) {
+                        lookups.run(() -> answers.partitions()
+                                .set(index, listOne(topic.name(), wanted, request.version(), committed)));
+                    }
                 } else if (seen.remove(wanted.partitionIndex())) {
                     answers.partitions().add(offsetError(wanted, Errors.INVALID_REQUEST));
                 }
             }
             response.topics().add(answers);
         }
-        return CompletableFuture.completedFuture(response);
+        int timeoutMs = body.timeoutMs() > 0 ? Math.min(body.timeoutMs(), BUCKET_WAIT_MS) : BUCKET_WAIT_MS;
+        return lookups.ended(timer, timeoutMs).thenApply(ended -> response);
     }
 
     private ListOffsetsPartitionResponse listOne(
@@ -120,7 +134,13 @@ public final class OffsetsHandler {
         try {
             ListOffsetsPartitionResponse answer = lookUp(found.get(), wanted, committed);
             return version < EPOCH_FROM ? answer.setLeaderEpoch(UNKNOWN) : answer;
-        } catch (StorageFault | StaleViewException | NotLocalException | IOException e) {
+        } catch (NotLocalException miss) {
+            if (miss.isDownloading()) {
+                throw miss;
+            }
+            LOG.debug("The lookup of time {} in {} cannot read the bucket", wanted.timestamp(), found.get(), miss);
+            return offsetError(wanted, Errors.KAFKA_STORAGE_ERROR);
+        } catch (StorageFault | StaleViewException | IOException e) {
             LOG.warn("looking up time {} in {} failed: {}", wanted.timestamp(), found.get(), e.getMessage(), e);
             return offsetError(wanted, Errors.KAFKA_STORAGE_ERROR);
         } catch (MalformedRecords e) {
@@ -157,12 +177,11 @@ public final class OffsetsHandler {
                     wanted, end, UNKNOWN, end > view.startOffset() ? view.epochAt(end - 1) : partition.leaderEpoch());
         }
         if (timestamp == EARLIEST || timestamp == EARLIEST_LOCAL) {
-            long start = view.startOffset();
-            return offset(
-                    wanted, start, UNKNOWN, start < view.endOffset() ? view.epochAt(start) : partition.leaderEpoch());
+            return withEpoch(
+                    wanted, partition, view, timestamp == EARLIEST ? view.startOffset() : view.localStartOffset());
         }
         if (timestamp == LATEST_TIERED || timestamp == EARLIEST_PENDING_UPLOAD) {
-            return offset(wanted, UNKNOWN, UNKNOWN, UNKNOWN);
+            return tiered(wanted, partition, view);
         }
         TimeLookup lookup = new TimeLookup(view, inflatedBytesMax);
         Optional<TimestampOffset> hit =
@@ -170,6 +189,29 @@ public final class OffsetsHandler {
         return hit.filter(each -> each.offset() < end)
                 .map(each -> offset(wanted, each.offset(), each.timestampMs(), view.epochAt(each.offset())))
                 .orElseGet(() -> offset(wanted, UNKNOWN, UNKNOWN, UNKNOWN));
+    }
+
+    private ListOffsetsPartitionResponse tiered(ListOffsetsPartition wanted, Partition partition, LogView view) {
+        ClusterImage image = partitions.image();
+        long offloadedEnd = image.bucket()
+                .head(new PartitionId(partition.topicId(), partition.partition()))
+                .offloadedEnd();
+        long end = Math.max(view.localStartOffset(), Math.min(offloadedEnd, view.endOffset()));
+        if (end > view.startOffset()) {
+            return withEpoch(wanted, partition, view, wanted.timestamp() == LATEST_TIERED ? end - 1 : end);
+        }
+        boolean enabled = image.topic(partition.topicId())
+                .filter(topic -> Offloading.isTrue(topic.configs().get(Offloading.ENABLE)))
+                .isPresent();
+        return enabled && wanted.timestamp() == EARLIEST_PENDING_UPLOAD
+                ? withEpoch(wanted, partition, view, end)
+                : offset(wanted, UNKNOWN, UNKNOWN, UNKNOWN);
+    }
+
+    private static ListOffsetsPartitionResponse withEpoch(
+            ListOffsetsPartition wanted, Partition partition, LogView view, long offset) {
+        return offset(
+                wanted, offset, UNKNOWN, offset < view.endOffset() ? view.epochAt(offset) : partition.leaderEpoch());
     }
 
     private static ListOffsetsPartitionResponse offset(
