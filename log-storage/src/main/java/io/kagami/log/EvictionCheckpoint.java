@@ -7,7 +7,6 @@ import io.kagami.log.disk.FileCheck;
 import io.kagami.log.segment.FileNames;
 import io.kagami.log.segment.Segment;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,8 +28,16 @@ final class EvictionCheckpoint {
         this.stored = stored;
     }
 
+    /** The copy of the {@link BoundarySnapshot} exists only while the file does, so it reveals the file's loss. */
     static boolean isIn(Path directory, List<Path> listing) {
-        return files(directory).stream().anyMatch(listing::contains);
+        return files(directory).stream().anyMatch(listing::contains)
+                || listing.stream().anyMatch(BoundarySnapshot::isCopy);
+    }
+
+    static IOException lost(Path file, String subject) {
+        return new IOException(
+                file + " and its copy are missing or corrupt, so " + subject + " unknown. Stop the node and"
+                        + " move this log out of its log directory; it is then rebuilt from its leader or the bucket");
     }
 
     /** The copy comes first, because it may be torn and must not outlast the file. */
@@ -46,11 +53,7 @@ final class EvictionCheckpoint {
      * @throws IOException also if both copies are corrupt, because the evicted records would otherwise count as deleted
      */
     static EvictedRange recover(Disk disk, Path directory, List<Path> listing, long startOffset) throws IOException {
-        Path file = directory.resolve(FileNames.EVICTED);
-        EvictedRange range = Checkpoint.read(
-                        disk, file, text -> Checkpoint.parseTable(text).flatMap(EvictionCheckpoint::parse))
-                .orElseThrow(
-                        () -> new IOException(file + " and its copy are corrupt, so the log start offset is unknown"));
+        EvictedRange range = read(disk, directory);
         NavigableSet<Long> bases = LogLoader.segmentBases(listing);
         FirstSegmentMark mark = new FirstSegmentMark(disk, directory);
         long marked = FirstSegmentMark.find(listing).orElse(range.endOffset());
@@ -66,7 +69,14 @@ final class EvictionCheckpoint {
         }
         EvictionCheckpoint checkpoint = new EvictionCheckpoint(disk, directory, range);
         checkpoint.onStartMoved(startOffset);
+        BoundarySnapshot.at(disk, directory, range.endOffset()).restore();
         return checkpoint.stored;
+    }
+
+    static EvictedRange read(Disk disk, Path directory) throws IOException {
+        Path file = directory.resolve(FileNames.EVICTED);
+        return Checkpoint.read(disk, file, text -> Checkpoint.parseTable(text).flatMap(EvictionCheckpoint::parse))
+                .orElseThrow(() -> lost(file, "the log start offset is"));
     }
 
     private static Optional<EvictedRange> parse(List<String> entries) {
@@ -89,9 +99,9 @@ final class EvictionCheckpoint {
         return stored;
     }
 
-    /** Durable on return. An empty range deletes the file. */
+    /** Durable on return. An empty range deletes the file. The producer snapshot at the end of any other must be on disk. */
     synchronized void store(EvictedRange range) throws IOException {
-        if (!range.equals(stored)) {
+        if (!range.isEmpty() || !stored.isEmpty()) {
             write(directory, range);
             stored = range;
         }
@@ -107,12 +117,10 @@ final class EvictionCheckpoint {
     /** For a move to another log directory, where an interrupted move may have left an older file. */
     void copyTo(Path other) throws IOException {
         if (!stored.isEmpty()) {
-            // Unlike the other snapshots, this one cannot be rebuilt.
-            Path snapshot = FileNames.of(directory, stored.endOffset(), FileNames.SNAPSHOT);
             Checkpoint.write(
                     disk,
-                    other.resolve(snapshot.getFileName()),
-                    ByteBuffer.wrap(disk.readAll(snapshot, Integer.MAX_VALUE)));
+                    FileNames.of(other, stored.endOffset(), FileNames.SNAPSHOT),
+                    BoundarySnapshot.at(disk, directory, stored.endOffset()).read());
         }
         write(other, stored);
     }
@@ -121,12 +129,20 @@ final class EvictionCheckpoint {
         if (!stored.isEmpty()) {
             String table = table(stored);
             check.verifyWithCopy(disk, directory.resolve(FileNames.EVICTED), CheckedText.of(table), table::equals);
+            BoundarySnapshot.at(disk, directory, stored.endOffset()).scrub(check);
         }
     }
 
     private void write(Path in, EvictedRange range) throws IOException {
+        for (Path file : disk.list(in)) {
+            if (BoundarySnapshot.isCopy(file)) {
+                disk.delete(file);
+                disk.forceDirectory(in);
+            }
+        }
         if (!range.isEmpty()) {
             Checkpoint.writeWithCopy(disk, in.resolve(FileNames.EVICTED), CheckedText.of(table(range)));
+            BoundarySnapshot.at(disk, in, range.endOffset()).writeCopy();
             return;
         }
         for (Path file : files(in)) {

@@ -243,8 +243,9 @@ final class LogLoader implements SegmentLoad.Sink {
         }
         if (first == null || first.offset() != evicted.endOffset()) {
             seen.discard();
-            throw new IOException(FileNames.of(directory, evicted.endOffset(), FileNames.SNAPSHOT)
-                    + " is missing or corrupt, so the transactions of the evicted records are unknown");
+            throw EvictionCheckpoint.lost(
+                    FileNames.of(directory, evicted.endOffset(), FileNames.SNAPSHOT),
+                    "the transactions of the offloaded records are");
         }
     }
 
@@ -356,12 +357,12 @@ final class LogLoader implements SegmentLoad.Sink {
     private ProducerTable resume(List<Segment> segments, long end, ProducerSnapshots snapshots) throws IOException {
         snapshots.removeAbove(end);
         ProducerSnapshots.Loaded newest = snapshots.load(end);
-        if (newest == null || !newest.complete()) {
+        if (newest == null || !newest.complete() || newest.offset() < evicted.endOffset()) {
             if (newest != null) {
                 newest.table().discard();
             }
             boolean empty = segments.stream().allMatch(segment -> segment.size() == 0);
-            return empty && newest == null ? ProducerMemory.PROCESS.newTable() : null;
+            return empty && newest == null && evicted.isEmpty() ? ProducerMemory.PROCESS.newTable() : null;
         }
         boolean whole = ProducerRebuild.from(newest.offset(), SegmentList.of(segments), newest.table());
         return whole ? newest.table() : null;

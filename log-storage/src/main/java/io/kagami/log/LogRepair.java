@@ -312,6 +312,9 @@ final class LogRepair {
         }
         long ownRemovedEnd = exam.view().removals().endOffset();
         boolean alone = removedEnd(refill) <= exam.baseOffset() && ownRemovedEnd <= exam.endOffset();
+        if (!exam.view().evicted().isEmpty() && removedEnd(refill) > Math.max(ownRemovedEnd, exam.baseOffset())) {
+            return false; // The donor may have removed the tombstones of evicted records.
+        }
         Examination now = commit.sealBelow(exam, ownRemovedEnd);
         SegmentedView view = now.view();
         int from = alone ? now.index() : 0;

@@ -43,7 +43,7 @@ final class LogRescue {
     private final Path directory;
     private final LogLoader.Before before;
     private final RecoverySalvage salvage;
-    private final ProducerTable producers = ProducerMemory.PROCESS.newTable();
+    private ProducerTable producers = ProducerMemory.PROCESS.newTable();
     private EpochHistory epochs = EpochHistory.EMPTY;
     private long knownEnd;
 
@@ -67,6 +67,9 @@ final class LogRescue {
     }
 
     private void rescueAll(List<Path> listing) throws IOException, Pace.Stopped {
+        if (EvictionCheckpoint.isIn(directory, listing)) {
+            resumeAfter(EvictionCheckpoint.read(disk, directory));
+        }
         NavigableSet<Long> bases = LogLoader.segmentBases(listing);
         if (bases.isEmpty()) {
             long base = Math.max(
@@ -106,6 +109,16 @@ final class LogRescue {
             if (end < next && next > knownEnd) {
                 return;
             }
+        }
+    }
+
+    /** The placeholders must continue the epochs of the evicted batches, and end their transactions. */
+    private void resumeAfter(EvictedRange evicted) throws IOException {
+        epochs = evicted.epochs();
+        ProducerSnapshots.Loaded first = ProducerSnapshots.open(disk, directory).load(evicted.endOffset());
+        if (first != null) {
+            producers.discard();
+            producers = first.table();
         }
     }
 

@@ -138,6 +138,11 @@ public interface PartitionLog {
      * @throws IllegalArgumentException if the range is empty or the snapshot is invalid; nothing has changed then
      */
     default void restartAt(EvictedRange range, ByteBuffer producers) {
+        restartAt(new LogPrefix(range, producers), 0);
+    }
+
+    /** As above, for a range that may lack tombstones and markers below {@code removedEnd}. */
+    default void restartAt(LogPrefix prefix, long removedEnd) {
         throw new StorageFault("log " + name() + " takes no evicted range", null);
     }
 
@@ -151,7 +156,7 @@ public interface PartitionLog {
     /** Later views read their evicted range from this copy. */
     default void readEvictedFrom(RemoteLog copy) {}
 
-    /** What lets another replica begin at the local start offset. Empty if nothing is evicted, or if the producer snapshot there is damaged. */
+    /** What lets another replica begin at the local start offset. Empty if nothing is evicted, or if that offset is just moving. Any thread. */
     default Optional<LogPrefix> evictedPrefix() {
         return Optional.empty();
     }

@@ -215,6 +215,10 @@ final class ProducerSnapshots {
                     return new Loaded(offset, read.table(), read.complete());
                 } catch (ProducerSnapshot.Unreadable | NoSuchFileException e) {
                     table.discard();
+                    if (new BoundarySnapshot(disk, file).restore()) {
+                        LOG.warn("{} was damaged or missing, and has been restored from its copy", file);
+                        continue;
+                    }
                     LOG.atWarn()
                             .addKeyValue("file", file)
                             .addKeyValue("reason", e.getMessage())
@@ -246,7 +250,11 @@ final class ProducerSnapshots {
 
     void removeUnreadable(long from, long to) throws IOException {
         synchronized (filesLock) {
-            remove(unreadable(from, to));
+            for (long offset : unreadable(from, to)) {
+                if (!BoundarySnapshot.at(disk, directory, offset).restore()) {
+                    remove(List.of(offset));
+                }
+            }
         }
     }
 

@@ -137,7 +137,9 @@ final class RepairCommit {
         long baseOffset = old.get(0).baseOffset();
         long endOffset = view.endOffsetOf(to - 1);
         ProducerTable producers =
-                from == 0 && removedEnd > baseOffset ? ProducerMemory.PROCESS.newTable() : producersAt(view, from);
+                from == 0 && removedEnd > baseOffset && view.evicted().isEmpty()
+                        ? ProducerMemory.PROCESS.newTable()
+                        : producersAt(view, from);
         try {
             change(old, () -> {
                 log.damage().add(ranges);
@@ -256,13 +258,16 @@ final class RepairCommit {
     ProducerTable producersAt(SegmentedView view, int index) throws IOException {
         SegmentList segments = view.segments();
         log.snapshots().write();
+        long firstBase = segments.get(0).baseOffset();
         ProducerSnapshots.Loaded snapshot =
                 log.snapshots().load(segments.get(index).baseOffset());
         boolean usable = snapshot != null
-                && snapshot.offset()
-                        >= Math.max(view.removals().endOffset(), segments.get(0).baseOffset());
+                && snapshot.offset() >= Math.max(view.removals().endOffset(), firstBase);
         if (snapshot != null && !usable) {
             snapshot.table().discard();
+            // Only the first snapshot knows the transactions that begin in the evicted range.
+            snapshot = view.evicted().isEmpty() ? null : log.snapshots().load(firstBase);
+            usable = snapshot != null;
         }
         ProducerTable table = usable ? snapshot.table() : ProducerMemory.PROCESS.newTable();
         long from = usable ? snapshot.offset() : 0;

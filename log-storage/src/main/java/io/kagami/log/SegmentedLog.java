@@ -24,6 +24,7 @@ import io.kagami.log.core.ProducerTable.Aborted;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskAction;
 import io.kagami.log.disk.DiskSpace;
+import io.kagami.log.disk.FileReason;
 import io.kagami.log.disk.WriteBuffer;
 import io.kagami.log.segment.BatchScan;
 import io.kagami.log.segment.FileNames;
@@ -484,31 +485,36 @@ final class SegmentedLog implements PartitionLog {
         if (offset < 0) {
             throw new IllegalArgumentException("log " + name + " cannot start at " + offset);
         }
-        restart(offset, EvictedRange.NONE, ProducerMemory.PROCESS.newTable());
+        restart(offset, EvictedRange.NONE, ProducerMemory.PROCESS.newTable(), 0);
     }
 
     @Override
-    public void restartAt(EvictedRange range, ByteBuffer snapshot) {
+    public void restartAt(LogPrefix prefix, long removedEnd) {
         requireOnline();
+        EvictedRange range = prefix.range();
         if (range.isEmpty()) {
             throw new IllegalArgumentException("log " + name + " cannot restart with an empty evicted range");
         }
         ProducerTable table = ProducerMemory.PROCESS.newTable();
         try {
-            ProducerSnapshot.read(snapshot.slice(), range.endOffset(), table);
+            ProducerSnapshot.read(prefix.producers().slice(), range.endOffset(), table);
         } catch (ProducerSnapshot.Unreadable e) {
             table.discard();
             throw new IllegalArgumentException(
                     "log " + name + " cannot restart with this producer snapshot: " + e.getMessage(), e);
         }
-        restart(range.startOffset(), range, table);
+        restart(range.startOffset(), range, table, Math.min(removedEnd, range.endOffset()));
     }
 
-    private void restart(long newStart, EvictedRange range, ProducerTable table) {
+    private void restart(long newStart, EvictedRange range, ProducerTable table, long removedEnd) {
         long offset = Math.max(newStart, range.endOffset());
         table.atLeast(producers.maxProducerId());
         recent = RecentAppends.NONE;
         try {
+            if (removedEnd > 0) {
+                removals.reserve(removedEnd);
+                removals.onRemoved(removedEnd);
+            }
             digests.removeAbove(newStart);
             recovery.lowerTo(0, newStart); // half way there, the log may end anywhere
             removeLocalSnapshots();
@@ -572,21 +578,19 @@ final class SegmentedLog implements PartitionLog {
 
     @Override
     public Optional<LogPrefix> evictedPrefix() {
-        requireOnline();
-        if (view.evicted().isEmpty()) {
+        EvictedRange range = view.evicted();
+        if (range.isEmpty()) {
             return Optional.empty();
         }
         try {
-            ProducerSnapshots.Loaded stored = snapshots.load(view.localStartOffset());
-            if (stored == null) {
+            ByteBuffer snapshot = BoundarySnapshot.at(chain.disk(), chain.directory(), range.endOffset())
+                    .read();
+            return Optional.of(new LogPrefix(range, snapshot));
+        } catch (IOException e) {
+            if (moved || recovery.isCutting() || view.evicted().endOffset() != range.endOffset()) {
                 return Optional.empty();
             }
-            stored.table().discard();
-            return stored.offset() == view.localStartOffset()
-                    ? Optional.of(new LogPrefix(view.evicted(), ProducerSnapshot.write(stored.table())))
-                    : Optional.empty();
-        } catch (IOException | InternalError e) {
-            throw goOffline("read the producers of", e);
+            throw new StorageFault("cannot read the producers of log " + name + ": " + FileReason.of(e), e);
         }
     }
 

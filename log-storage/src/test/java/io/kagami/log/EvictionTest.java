@@ -387,6 +387,77 @@ class EvictionTest {
     }
 
     @Test
+    void aMissingCheckpointNeverTurnsIntoADeletion() throws IOException {
+        log.evictBelow(4);
+        Files.delete(home.resolve(FileNames.EVICTED));
+        Files.delete(home.resolve(FileNames.EVICTED + ".copy"));
+        reopen();
+        assertThat(log.offline()).isTrue();
+    }
+
+    @Test
+    void everyUseOfADamagedBoundarySnapshotTakesItsCopy() throws IOException, Pace.Stopped {
+        log.evictBelow(4);
+        LogPrefix prefix = log.evictedPrefix().orElseThrow();
+        Path file = Files.writeString(FileNames.of(home, 4, FileNames.SNAPSHOT), "damage");
+        assertThat(log.evictedPrefix()).contains(prefix);
+        FileCheck check = new FileCheck();
+        directory.scrubFiles(check, Pace.UNLIMITED);
+        assertThat(check.repaired()).contains(file);
+
+        Files.writeString(file, "damage");
+        LogIntegrity integrity = log.integrity().orElseThrow();
+        integrity.scrub(0, Pace.UNLIMITED, Runnable::run);
+        assertThat(integrity.repair(List::of, Pace.UNLIMITED, Runnable::run).rebuiltSegments())
+                .isOne();
+        assertThat(ByteBuffer.wrap(Files.readAllBytes(file))).isEqualTo(prefix.producers());
+
+        Files.writeString(file, "damage");
+        log.truncateTo(4);
+        assertHistory(log);
+
+        Files.delete(file);
+        reopen();
+        log.truncateTo(4);
+        assertHistory(log);
+    }
+
+    @Test
+    void withoutAnyBoundarySnapshotNoTransactionIsForgotten() throws IOException {
+        log.evictBelow(4);
+        Files.writeString(FileNames.of(home, 4, FileNames.SNAPSHOT), "damage");
+        Files.writeString(FileNames.of(home, 4, FileNames.SNAPSHOT + ".copy"), "damage");
+        FileCheck check = new FileCheck();
+        ((SegmentedLog) log).eviction().scrub(check);
+        assertThat(check.unrepaired()).hasSize(1);
+        assertThatThrownBy(log::evictedPrefix).isInstanceOf(StorageFault.class);
+        assertThatThrownBy(() -> log.truncateTo(4)).isInstanceOf(StorageFault.class);
+        reopen();
+        assertThat(log.offline()).isTrue();
+    }
+
+    @Test
+    void aLostMarkerStillAbortsAnEvictedRecord() throws IOException {
+        log.evictBelow(6);
+        Files.delete(FileNames.of(home, 6, FileNames.LOG));
+        reopen();
+        assertThat(offsets(log)).isEqualTo("0 6 8");
+        assertThat(log.view().damage()).isNotEmpty();
+        assertThat(log.view().abortedIn(6, 8))
+                .extracting(AbortedTxn::firstOffset)
+                .containsExactly(1L);
+    }
+
+    @Test
+    void aPrefixBringsItsRemovedOffset() {
+        log.evictBelow(4);
+        log.restartAt(log.evictedPrefix().orElseThrow(), 7);
+        reopen();
+        assertThat(log.view().removals().endOffset()).isEqualTo(4);
+        assertHistory(log);
+    }
+
+    @Test
     void anOfflineTrimLeavesTheLogAlone() throws IOException {
         log.evictBelow(2);
         directory.close();

@@ -1,7 +1,9 @@
 package io.kagami.broker.partition;
 
 import io.kagami.broker.partition.core.Divergence;
+import io.kagami.broker.partition.core.PrefixCodec;
 import io.kagami.log.Appended;
+import io.kagami.log.LogPrefix;
 import io.kagami.log.LogView;
 import io.kagami.log.LogView.EpochEnd;
 import io.kagami.log.PartitionLog;
@@ -24,7 +26,8 @@ import org.apache.kafka.common.protocol.Errors;
  * @param leaderEpoch and {@code fetchOffset} as in the request
  * @param outOfRange the leader's log does not contain the fetch offset, or cannot continue this log because of compaction
  * @param diverging null unless the logs diverge
- * @param removedEnd the end offset of the leader's {@link Removals} if it is above the fetch offset, else -1
+ * @param prefix present if the leader has evicted the fetch offset
+ * @param removedEnd the end offset of the leader's {@link Removals} if it is above the fetch offset or there is a prefix, else -1
  * @param startDigest the value of the leader's {@link StartDigest}, or -1
  */
 public record LeaderResponse(
@@ -32,23 +35,33 @@ public record LeaderResponse(
         long fetchOffset,
         boolean outOfRange,
         EpochEnd diverging,
+        Optional<LogPrefix> prefix,
         ByteBuffer records,
         long highWatermark,
         long startOffset,
         long removedEnd,
         int startDigest) {
-    /** @param data without an error other than OFFSET_OUT_OF_RANGE */
+    /** Whether the follower acts on a response with this error. */
+    public static boolean isApplicable(Errors error) {
+        return error == Errors.NONE
+                || error == Errors.OFFSET_OUT_OF_RANGE
+                || error == Errors.OFFSET_MOVED_TO_TIERED_STORAGE;
+    }
+
+    /** @throws CorruptRecordException if it has a damaged prefix */
     public static LeaderResponse of(int leaderEpoch, long fetchOffset, PartitionData data, ByteBuffer records) {
         EpochEnd diverging = data.divergingEpoch().epoch() < 0
                 ? null
                 : new EpochEnd(
                         data.divergingEpoch().epoch(), data.divergingEpoch().endOffset());
+        boolean evicted = data.errorCode() == Errors.OFFSET_MOVED_TO_TIERED_STORAGE.code();
         return new LeaderResponse(
                 leaderEpoch,
                 fetchOffset,
-                data.errorCode() != Errors.NONE.code(),
+                data.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code(),
                 diverging,
-                records,
+                evicted ? Optional.of(PrefixCodec.read(records)) : Optional.empty(),
+                evicted ? ByteBuffer.allocate(0) : records,
                 data.highWatermark(),
                 data.logStartOffset(),
                 data.snapshotId().endOffset(),
@@ -69,7 +82,7 @@ public record LeaderResponse(
 
     /** Whether the follower must truncate its log. Such a response's records are not read. */
     public boolean truncates() {
-        return outOfRange || diverging != null;
+        return outOfRange || diverging != null || prefix.isPresent();
     }
 
     LeaderResponse withoutRecords() {
@@ -78,6 +91,7 @@ public record LeaderResponse(
                 fetchOffset,
                 outOfRange,
                 diverging,
+                prefix,
                 ByteBuffer.allocate(0),
                 highWatermark,
                 startOffset,
@@ -90,6 +104,9 @@ public record LeaderResponse(
         RecordRemover remover = replica.remover();
         if (outOfRange) {
             remover.remove(Removal.restartAt(startOffset, Reason.LEADER_TRUNCATION));
+            remover.followStart(startOffset, startDigest);
+        } else if (prefix.isPresent()) {
+            remover.restartAfter(prefix.get(), removedEnd);
             remover.followStart(startOffset, startDigest);
         } else if (diverging != null) {
             remover.remove(truncation(log, replica.role()));
@@ -125,7 +142,12 @@ public record LeaderResponse(
         if (walk.firstOffset() < fetchOffset) {
             // The fetch offset lies inside a batch, as a log start can. The whole batch is kept, so that the replicas
             // are identical.
+            boolean losesPrefix = log.view().startOffset() < walk.firstOffset()
+                    && walk.firstOffset() < log.view().localStartOffset();
             remover.remove(Removal.from(walk.firstOffset(), Reason.LEADER_TRUNCATION));
+            if (losesPrefix) {
+                return;
+            }
         }
         ByteBuffer whole = records.duplicate().limit(records.position() + walk.validBytes());
         Optional<Appended> appended = uncached && removedEnd <= log.view().endOffset()

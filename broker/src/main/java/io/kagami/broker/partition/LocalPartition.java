@@ -12,7 +12,9 @@ import io.kagami.log.DamagedRange;
 import io.kagami.log.LogIntegrity;
 import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
+import io.kagami.log.LogPrefix;
 import io.kagami.log.LogView;
+import io.kagami.log.NotLocalException;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.BatchHeader;
@@ -263,6 +265,11 @@ final class LocalPartition implements Replica {
     }
 
     @Override
+    public Optional<LogPrefix> evictedPrefix() {
+        return log.evictedPrefix();
+    }
+
+    @Override
     public RecordRemover remover() {
         return remover;
     }
@@ -508,7 +515,7 @@ final class LocalPartition implements Replica {
     @Override
     public CompletionStage<Optional<Truncation>> remove(Removal removal) {
         return removal.shape() == Removal.Shape.TAIL
-                ? CompletableFuture.supplyAsync(() -> removeNow(remover.ofWholeBatches(removal)), loop)
+                ? NotLocalException.retry(() -> removeNow(remover.ofWholeBatches(removal)), loop)
                         .thenCompose(removed -> removed)
                 : removeNow(removal);
     }
@@ -765,7 +772,7 @@ final class LocalPartition implements Replica {
             takeOffline(e);
             result.completeExceptionally(e);
             return;
-        } catch (ApiException | ProducerFault | IllegalArgumentException e) {
+        } catch (ApiException | ProducerFault | NotLocalException | IllegalArgumentException e) {
             result.completeExceptionally(e);
             return;
         } catch (RuntimeException | Error e) {

@@ -8,6 +8,7 @@ import io.kagami.log.LogDirectory.Disposal;
 import io.kagami.log.LogIntegrity;
 import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
+import io.kagami.log.LogPrefix;
 import io.kagami.log.LogView;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.StartDigest;
@@ -155,10 +156,21 @@ public final class RecordRemover {
         if (removal.shape() == Shape.ALL) {
             partition.log().restartAt(removal.offset());
         } else {
-            partition.log().truncateTo(removal.offset());
+            // No local batch would stay. The empty log gets its evicted range back from the leader or the bucket.
+            LogView view = partition.view();
+            boolean evicted = removal.offset() < view.localStartOffset();
+            partition.log().truncateTo(evicted ? Math.min(removal.offset(), view.startOffset()) : removal.offset());
         }
         partition.role().replaced(partition.view());
         report(Level.INFO, removal.reason(), extent);
+    }
+
+    /** Replaces the log by the partition's offloaded range, which is committed. */
+    void restartAfter(LogPrefix prefix, long removedEnd) {
+        partition.role().lease().revoke();
+        partition.log().restartAt(prefix, removedEnd);
+        partition.role().replaced(partition.view());
+        partition.role().onCommitted(prefix.range().endOffset());
     }
 
     private void deleteBelow(long offset, Reason reason) {

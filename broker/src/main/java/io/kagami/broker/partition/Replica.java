@@ -3,6 +3,7 @@ package io.kagami.broker.partition;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.log.DamagedRange;
 import io.kagami.log.LogIntegrity;
+import io.kagami.log.LogPrefix;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -25,6 +26,9 @@ public interface Replica extends Partition {
      * completes. Fails with a StorageFault, or with CorruptRecordException for batches that cannot be appended.
      */
     CompletionStage<Void> replicate(LeaderResponse response);
+
+    /** See {@link io.kagami.log.PartitionLog#evictedPrefix}. */
+    Optional<LogPrefix> evictedPrefix();
 
     RecordRemover remover();
 

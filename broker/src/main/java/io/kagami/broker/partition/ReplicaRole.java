@@ -274,6 +274,10 @@ public final class ReplicaRole {
         announceChange();
     }
 
+    void onCommitted(long offset) {
+        update(replica -> replica.onLeaderWatermark(offset));
+    }
+
     void repaired(LogView view) {
         update(replica -> replica.repaired(view.lastStableOffset()));
     }

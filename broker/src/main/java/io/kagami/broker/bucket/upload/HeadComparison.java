@@ -33,6 +33,9 @@ record HeadComparison(BackupSource log, BucketHead head, BucketReader bucket, La
     }
 
     private CompletableFuture<LastBatch> test(LastBatch candidate, int skipped) {
+        if (head.isOffloaded() && candidate.offset() < head.offloadedEnd()) {
+            return lastOffloaded();
+        }
         return lanes.submit(
                         log.disk(), false, lane -> lane.read(() -> RangeRead.onView(log, view -> has(view, candidate))))
                 .thenCompose(found -> found
@@ -42,10 +45,21 @@ record HeadComparison(BackupSource log, BucketHead head, BucketReader bucket, La
 
     private CompletableFuture<LastBatch> search(long end, int skipped) {
         long start = Math.max(head.startOffset(), log.view().startOffset());
-        return end <= start
-                ? CompletableFuture.completedFuture(LastBatch.UNKNOWN)
+        return end <= Math.max(start, head.offloadedEnd())
+                ? lastOffloaded()
                 : lanes.submit(log.disk(), false, lane -> lane.call(() -> storedBatch(start, end, skipped)))
                         .thenCompose(stored -> test(stored, skipped));
+    }
+
+    /** The offloaded part needs no comparison, because a log that lacks it does not lead. */
+    private CompletableFuture<LastBatch> lastOffloaded() {
+        LastBatch last = head.isOffloaded() ? head.facts().last() : LastBatch.UNKNOWN;
+        return last.offset() + 1 == head.offloadedEnd()
+                ? CompletableFuture.completedFuture(last)
+                : lanes.submit(
+                        log.disk(),
+                        false,
+                        lane -> lane.call(() -> storedBatch(head.offloadedEnd() - 1, head.offloadedEnd(), 0)));
     }
 
     private boolean has(LogView view, LastBatch batch) throws IOException {

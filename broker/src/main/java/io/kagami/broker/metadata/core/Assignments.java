@@ -41,6 +41,12 @@ final class Assignments {
         incidents = incidents.dated(record);
     }
 
+    /** Whether a new leader names the end of a log that it should have rebuilt from the bucket. */
+    boolean dropsOffloaded(ReplicationChange.TruncationPoint point) {
+        return !point.includesLeader()
+                && point.truncation().offset() < bucket.head(point.id()).offloadedEnd();
+    }
+
     /** A new leader names its own log end, which removes nothing from a shorter copy. */
     void lowerHead(ReplicationChange.TruncationPoint point, long index) {
         if (point.includesLeader()
@@ -112,14 +118,21 @@ final class Assignments {
         event.accept(change);
         PartitionImage after = change.result();
         set(topic, number, after);
-        if (change.lossy() && brokers.supports(Feature.REPLICA_LOSS)) {
+        if (!change.lossy()) {
+            return;
+        }
+        PartitionId id = new PartitionId(topic.id(), number);
+        long offloadedEnd = bucket.head(id).offloadedEnd();
+        if (brokers.supports(Feature.REPLICA_LOSS)) {
             PartitionImage.LogEnd end = before.logEnds().get(after.leader());
             (change.lostOnlyLog() ? lostLogs : uncleanlyElected)
-                    .add(Affected.of(topic, number, after, end == null ? -1 : end.offset()));
+                    .add(Affected.of(topic, number, after, end == null ? -1 : Math.max(end.offset(), offloadedEnd)));
         }
         if (change.lostOnlyLog() && after.mirroring().readOnly()) {
             // The mirror copies its source again, which may differ from the bucket's copy below an equal last batch.
-            bucket = bucket.truncated(new PartitionId(topic.id(), number), Truncation.restartAt(0), state.index() + 1);
+            Truncation kept =
+                    offloadedEnd > 0 ? new Truncation(offloadedEnd, Integer.MAX_VALUE) : Truncation.restartAt(0);
+            bucket = bucket.truncated(id, kept, state.index() + 1);
         }
     }
 

@@ -100,6 +100,11 @@ public record BucketHead(
                 offloadedEnd);
     }
 
+    /** Whether an upload may put this head in the other's place. It can lose offloaded offsets only by a higher start offset. */
+    boolean keepsOffloaded(BucketHead previous) {
+        return chunkedEnd() >= previous.offloadedEnd && (!isOffloaded() || offloadedEnd >= previous.offloadedEnd);
+    }
+
     public BucketHead withOffloadedEnd(long offset) {
         return new BucketHead(revision, generation, startOffset, endOffset, chunks, tail, tailSinceMs, facts, offset);
     }
@@ -119,17 +124,20 @@ public record BucketHead(
         return (truncation.restarts() ? emptyAt(offset, index) : lowered(offset, index)).withRevision(index);
     }
 
-    /** The copy up to one of its batches, or nothing for an unknown one. It gets the new generation if that lowers it. */
+    /** The copy up to one of its batches, but at least its offloaded part. It gets the new generation if that lowers it. */
     public BucketHead upTo(LastBatch batch, long newGeneration) {
-        long end = Math.max(startOffset, batch.offset() + 1);
+        long end = Math.max(Math.max(startOffset, offloadedEnd), batch.offset() + 1);
         BucketHead kept = end < endOffset ? lowered(end, newGeneration) : this;
-        return kept.hasOffsets() ? kept.with(batch, facts.surplus) : kept;
+        return kept.hasOffsets()
+                ? kept.with(batch.offset() + 1 < end ? LastBatch.UNKNOWN : batch, facts.surplus)
+                : kept;
     }
 
-    /** Nothing stays if the dropped records may have replaced earlier ones, because the log may still have those. */
+    /** Only the offloaded part stays if the dropped records may have replaced earlier ones, because the log may still have those. */
     private BucketHead lowered(long offset, long newGeneration) {
-        long end = Math.min(offset, endOffset);
-        return offset < Math.max(startOffset, Math.max(facts.compactedTo, facts.removedEnd))
+        boolean replaced = offset < Math.max(startOffset, Math.max(facts.compactedTo, facts.removedEnd));
+        long end = Math.min(offset, replaced ? offloadedEnd : endOffset);
+        return replaced && end <= startOffset
                 ? emptyAt(Math.min(offset, startOffset), newGeneration)
                 : new BucketHead(
                         revision,

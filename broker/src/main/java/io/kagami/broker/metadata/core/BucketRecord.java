@@ -124,6 +124,7 @@ public sealed interface BucketRecord extends ClusterRecord {
                                 .isPresent()
                         && change.topic(id.topicId()).incarnation() < round
                         && change.bucket.head(id).revision() == update.head().revision()
+                        && update.head().keepsOffloaded(change.bucket.head(id))
                         && update.oldestRound() >= change.bucket.floor()) {
                     change.bucket = change.bucket.with(id, update.head().withRevision(change.index));
                 }

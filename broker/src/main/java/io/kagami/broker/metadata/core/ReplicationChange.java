@@ -397,7 +397,9 @@ public sealed interface ReplicationChange extends ClusterRecord {
         @Override
         public void applyTo(Assignments assignments, long index) {
             points.forEach(each -> assignments.replace(each.id(), (topic, partition) -> {
-                PartitionImage truncated = MirroringRules.truncated(partition, broker, each, index);
+                PartitionImage truncated = assignments.dropsOffloaded(each)
+                        ? partition
+                        : MirroringRules.truncated(partition, broker, each, index);
                 if (!truncated.equals(partition)) {
                     assignments.lowerHead(each, index);
                 }

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -369,7 +370,7 @@ final class ReplicaFetcher {
                 && (error != Errors.NONE || data.divergingEpoch().epoch() >= 0)) {
             assignment.replica().role().lease().revoke();
         }
-        if (error != Errors.NONE && error != Errors.OFFSET_OUT_OF_RANGE) {
+        if (!LeaderResponse.isApplicable(error)) {
             backOff(id, error.message(), error == Errors.UNKNOWN_LEADER_EPOCH || error == Errors.FENCED_LEADER_EPOCH);
             return CompletableFuture.completedFuture(null);
         }
@@ -377,7 +378,13 @@ final class ReplicaFetcher {
         if (context.throttle().applies(assignment.replica(), context.self())) {
             context.throttle().spend(records.remaining());
         }
-        LeaderResponse response = LeaderResponse.of(asked.leaderEpoch(), asked.offset(), data, records);
+        LeaderResponse response;
+        try {
+            response = LeaderResponse.of(asked.leaderEpoch(), asked.offset(), data, records);
+        } catch (CorruptRecordException e) {
+            backOff(id, e.getMessage(), false);
+            return CompletableFuture.completedFuture(null);
+        }
         if (response.truncates()) {
             leaveSession(id);
         }

@@ -135,6 +135,48 @@ class BucketStateTest {
         assertThat(bucket().head(PARTITION).endOffset()).isEqualTo(60);
     }
 
+    private boolean commit(BucketHead head) {
+        return commit(new HeadUpdate(PARTITION, cluster.partition().leaderEpoch(), head, bucket().round()));
+    }
+
+    @Test
+    void anUploadLosesOffloadedOffsetsOnlyByItsStart() {
+        assertThat(commit(bucket().head(PARTITION).withOffloadedEnd(5))).isTrue();
+        BucketHead head = bucket().head(PARTITION);
+
+        assertThat(commit(head.withOffloadedEnd(4))).isFalse();
+        assertThat(commit(head.withOffloadedEnd(0).upTo(LastBatch.UNKNOWN, 9))).isFalse();
+        assertThat(commit(head.upTo(new LastBatch(2, 0, 0), 9))).isTrue();
+        assertThat(bucket().head(PARTITION).endOffset()).isEqualTo(5);
+        assertThat(commit(bucket().head(PARTITION).from(6))).isTrue();
+    }
+
+    @Test
+    void onlyADeliberateTruncationReachesOffloadedOffsets() {
+        commit(bucket().head(PARTITION).withOffloadedEnd(5));
+        cluster.fence(1);
+
+        truncate(2, 4, false);
+        assertThat(cluster.partition().mirroring().pointDue()).isTrue();
+        assertThat(bucket().head(PARTITION).endOffset()).isEqualTo(100);
+
+        truncate(2, 5, false);
+        truncate(2, 3, true);
+        assertThat(bucket().head(PARTITION).offloadedEnd()).isEqualTo(3);
+    }
+
+    @Test
+    void aTruncationOfCompactedRecordsKeepsTheOffloadedOnesBelowIt() {
+        BucketHead head = bucket().head(PARTITION);
+        commit(new BucketHead(
+                head.revision(), 1, 0, 100, head.chunks(), head.tail(), 0, new BucketHead.Facts(-1, 50, 0), 5));
+
+        truncate(1, 20, true);
+
+        assertThat(bucket().head(PARTITION).endOffset()).isEqualTo(5);
+        assertThat(bucket().head(PARTITION).offloadedEnd()).isEqualTo(5);
+    }
+
     @Test
     void aRecreatedTopicInheritsNeitherTheHeadNorAnUpload() {
         TestCluster local = TestCluster.of(1).withTopic("t", 1, 1);

@@ -8,6 +8,7 @@ import io.kagami.broker.partition.api.fetch.FetchSessions.Turn;
 import io.kagami.broker.partition.api.fetch.FetchSessions.Wanted;
 import io.kagami.broker.partition.core.Divergence;
 import io.kagami.broker.partition.core.FollowerFetch;
+import io.kagami.broker.partition.core.PrefixCodec;
 import io.kagami.broker.partition.core.ReadLease;
 import io.kagami.broker.partition.replication.ReplicationThrottle;
 import io.kagami.log.LogSlice;
@@ -17,6 +18,7 @@ import io.kagami.log.NotLocalException;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
 import io.kagami.protocol.codec.SliceRecords;
+import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.apache.kafka.common.message.FetchResponseData.EpochEndOffset;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
@@ -145,12 +147,31 @@ final class FollowerReader {
             if (arrived) {
                 replica.role().onFetch(fetch);
             }
-            LeaderResponse.putRemovals(data, offset, view.removals());
-            records = records(replica, view, offset, bytesMax, atLeastOne, verified);
+            if (offset < view.localStartOffset()) {
+                records = prefix(data, replica, view, atLeastOne ? Integer.MAX_VALUE : bytesMax);
+            } else {
+                LeaderResponse.putRemovals(data, offset, view.removals());
+                records = records(replica, view, offset, bytesMax, atLeastOne, verified);
+            }
         }
         LeaderResponse.putStartDigest(data, view);
         data.setHighWatermark(replica.watermarks(view).high());
         return new Found(data.setRecords(records), replica, records.sizeInBytes(), () -> false, view.endOffset());
+    }
+
+    /** Unlike in Kafka, the response has all that the follower needs to continue at the local start offset, so replication needs no bucket. */
+    private static SliceRecords prefix(PartitionData data, Replica replica, LogView view, int bytesMax) {
+        Optional<ByteBuffer> bytes = replica.evictedPrefix()
+                .filter(prefix -> prefix.range().endOffset() == view.localStartOffset())
+                .map(PrefixCodec::write)
+                .filter(written -> written.remaining() <= bytesMax);
+        if (bytes.isEmpty()) {
+            return FetchReader
+                    .empty(); // As with a batch that does not fit, the partition has its turn in a later response.
+        }
+        data.setErrorCode(Errors.OFFSET_MOVED_TO_TIERED_STORAGE.code());
+        LeaderResponse.putRemovals(data, 0, view.removals());
+        return new SliceRecords(bytes.get(), () -> {});
     }
 
     /** A follower of any version responds to OFFSET_OUT_OF_RANGE by emptying its log and fetching from the leader's log start. */
