@@ -11,7 +11,6 @@ import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.FrozenMark;
 import io.kagami.sim.bucket.PointAudit.Opened;
-import io.kagami.sim.bucket.SimBucket.Result;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.cut.CutAudit;
 import io.kagami.sim.fault.Faults;
@@ -22,7 +21,6 @@ import io.kagami.sim.runtime.Probe;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Machine;
 import io.kagami.sim.world.MachineProcess;
-import io.kagami.sim.world.Node;
 import io.kagami.sim.world.Violation;
 import io.kagami.sim.world.World;
 import java.net.InetAddress;
@@ -34,7 +32,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -43,7 +40,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 
 /** The bucket's part of a swarm: its faults, an operator who pins and recovers points beside the running cluster, and their checks. */
 public final class Backups {
-    private static final int FAULT_MS_MAX = 6_000;
+    private static final int FAULT_MS_MAX = BucketFaults.FAULT_MS_MAX;
     private static final int CLOCK_OFFSET_MS_MAX = 1_800_000;
     private static final int DISK_CHANGES_MAX = 150;
 
@@ -64,14 +61,25 @@ public final class Backups {
     private final Timeline original;
     private final MachineProcess pinner;
     private final Points pins;
-    private final List<Function<SimBucket.Call, Result>> faults = new ArrayList<>();
+    private final BucketFaults faults;
+    private final boolean wrongClocks;
     private boolean ending;
     private boolean damaged;
+    private boolean damagesNextUpload;
     private int names;
     private int tasks;
 
-    /** @param cuts null without pipelines */
-    public Backups(MirrorWorld mirror, SimBucket bucket, BucketMix mix, CutAudit cuts, Consumer<BucketFact> facts) {
+    /**
+     * @param wrongClocks whether the nodes' own faults include that
+     * @param cuts null without pipelines
+     */
+    public Backups(
+            MirrorWorld mirror,
+            SimBucket bucket,
+            BucketMix mix,
+            boolean wrongClocks,
+            CutAudit cuts,
+            Consumer<BucketFact> facts) {
         this.mirror = mirror;
         this.world = mirror.world;
         this.bucket = bucket;
@@ -79,7 +87,9 @@ public final class Backups {
         this.cuts = cuts;
         this.facts = facts;
         this.random = world.scheduler().newRandom();
-        this.audit = new PointAudit(bucket, mix, facts);
+        this.wrongClocks = wrongClocks;
+        this.faults = new BucketFaults(bucket);
+        this.audit = new PointAudit(bucket, mix, wrongClocks, facts);
         this.original = new Timeline(world, world.nodes());
         this.pinner = world.newMachine("pinner").newProcess("pinner");
         this.pins = new Points(new SimStore(bucket, pinner.machine()));
@@ -91,12 +101,7 @@ public final class Backups {
         world.onImage(original::onImage);
         mirror.auditor.always(() -> audit.clusters.forEach(Timeline::sample));
         mirror.source.onRequest = this::checkRequest;
-        bucket.timeoutMs = 2L * FAULT_MS_MAX;
-        bucket.faults = call -> faults.stream()
-                .map(fault -> fault.apply(call))
-                .filter(result -> result != Result.SUCCESS)
-                .findFirst()
-                .orElse(Result.SUCCESS);
+        bucket.onChange(this::damageUpload);
         world.scheduler().hooks().watch(Probe.BACKUP_STEP, (round, results) -> {
             if (mix.pauseMsMax() > 0 && random.nextInt(3) == 0) {
                 hold(mix.pauseMsMax());
@@ -114,10 +119,11 @@ public final class Backups {
 
     /** Does not wait. */
     public void step() {
+        damagesNextUpload = mix.damages() && mix.offloads() && random.nextBoolean();
         if (!mix.results().isEmpty() && random.nextInt(4) == 0) {
-            spawn(this::disturb);
+            spawn(() -> faults.disturb(mix.results(), () -> hold(FAULT_MS_MAX)));
         }
-        if (mix.wrongClocks() && random.nextInt(4) == 0) {
+        if (wrongClocks && random.nextInt(4) == 0) {
             spawn(this::setClock);
         }
         List<Opened> points = audit.points(original);
@@ -148,28 +154,23 @@ public final class Backups {
         return choices.get(random.nextInt(choices.size()));
     }
 
-    private void disturb() {
-        Result result = pick(mix.results());
-        List<Machine> machines = (random.nextBoolean() ? world.nodes() : List.of(pick(world.nodes())))
-                .stream().map(Node::machine).toList();
-        int oneIn = pick(List.of(1, 3, 10));
-        world.note("FAULT", "one in " + oneIn + " bucket calls of " + machines + " gets " + result);
-        Function<SimBucket.Call, Result> fault =
-                call -> machines.contains(call.machine()) && random.nextInt(oneIn) == 0 ? result : Result.SUCCESS;
-        faults.add(fault);
-        hold(FAULT_MS_MAX);
-        faults.remove(fault);
-    }
-
     /** In half of the seeds, the cluster cannot use the bucket until the action has ended. */
     public void withOutage(Runnable action) {
-        Result result =
-                random.nextBoolean() ? Result.SUCCESS : pick(List.of(Result.OUTAGE, Result.DENIED, Result.HANG));
-        world.note("FAULT", "all bucket calls get " + result);
-        Function<SimBucket.Call, Result> fault = call -> original.has(call.machine()) ? result : Result.SUCCESS;
-        faults.add(fault);
-        action.run();
-        faults.remove(fault);
+        if (random.nextBoolean()) {
+            faults.withOutage(action);
+        } else {
+            action.run();
+        }
+    }
+
+    /** As {@link #withOutage}, for an action that reads history. If that is offloaded, the outage ends by itself. */
+    public void withOutageOfReads(Runnable action) {
+        if (mix.offloads()) {
+            spawn(() -> withOutage(() -> hold(3 * FAULT_MS_MAX)));
+            action.run();
+        } else {
+            withOutage(action);
+        }
     }
 
     private void setClock() {
@@ -185,15 +186,29 @@ public final class Backups {
         List<String> intact = point.objects().stream()
                 .filter(key -> !audit.damaged.contains(key))
                 .toList();
-        if (mix.damages() && !intact.isEmpty()) {
-            String key = pick(intact);
-            damaged = true;
-            audit.damaged.add(key);
-            if (random.nextBoolean()) {
-                bucket.corrupt(key);
-            } else {
-                bucket.lose(key);
-            }
+        if (mix.damages() && !mix.offloads() && !intact.isEmpty()) {
+            damage(pick(intact));
+        }
+    }
+
+    /** Later damage could hit the only copy, but the read-back must find this. */
+    private void damageUpload(SimBucket.Call call) {
+        if (damagesNextUpload
+                && call.operation() == SimBucket.Operation.PUT
+                && original.has(call.machine())
+                && ObjectKey.parse(call.key()).isPresent()) {
+            damagesNextUpload = false;
+            damage(call.key());
+        }
+    }
+
+    private void damage(String key) {
+        damaged = true;
+        audit.damaged.add(key);
+        if (random.nextBoolean()) {
+            bucket.corrupt(key);
+        } else {
+            bucket.lose(key);
         }
     }
 
@@ -270,6 +285,10 @@ public final class Backups {
             world.sleep(FROZEN_MS);
             drill.readBack(Invariant.FROZEN);
             facts.accept(BucketFact.FROZEN_CLUSTER);
+            if (cluster.node.partitions().replicas().stream()
+                    .anyMatch(replica -> !replica.view().evicted().isEmpty())) {
+                facts.accept(BucketFact.LAZY_RECOVERY);
+            }
         }
         if (takesOver) {
             takeOver(cluster);
@@ -326,6 +345,9 @@ public final class Backups {
                 () -> audit.newestComplete(heir).isPresent(),
                 () -> cluster.node.machine() + " stores no complete point");
         world.sleep(2L * mix.historyMs());
+        String pin =
+                Points.inheritedPinName(cluster.node.cluster().image().bucket().prefix());
+        await(() -> bucket.keys().stream().noneMatch(key -> key.contains(pin)), () -> "Nothing releases " + pin);
         heir.sample();
         facts.accept(BucketFact.TAKE_OVER);
     }
@@ -333,6 +355,7 @@ public final class Backups {
     /** The cluster must be healthy. Its backup must then become complete and intact, and lose its garbage. */
     public void finish() {
         ending = true;
+        damagesNextUpload = false;
         world.await(2 * Faults.RECOVERY_MS, () -> tasks == 0, () -> "A drill does not end");
         String prefix = bucket.awaitPoint().prefix();
         audit.judge();

@@ -18,6 +18,8 @@ public enum BucketFact {
     REPEATED_RECOVERY,
     /** A lost or corrupt object was in use, and the last point is intact. */
     HEALED,
+    /** A recovered cluster has served records that it had not downloaded. */
+    LAZY_RECOVERY,
     FROZEN_CLUSTER,
     FAILOVER,
     CUT,

@@ -20,11 +20,11 @@ public record BucketMix(
         int historyMs,
         List<SimBucket.Result> results,
         boolean damages,
-        boolean wrongClocks,
+        boolean offloads,
         int pauseMsMax,
         int objectBytes) {
-    /** @param clocksJump whether the nodes' own faults include that */
-    public static BucketMix draw(RandomGenerator random, boolean clocksJump) {
+
+    public static BucketMix draw(RandomGenerator random, boolean offloads) {
         return new BucketMix(
                 random.nextBoolean() ? 500 : 1_000,
                 random.nextInt(3) == 0 ? 8_000 : 3_000,
@@ -32,9 +32,9 @@ public record BucketMix(
                         .filter(result -> random.nextInt(3) == 0)
                         .toList(),
                 random.nextInt(4) == 0,
-                clocksJump,
+                offloads,
                 random.nextInt(3) == 0 ? 600 : 0,
-                random.nextBoolean() ? 2_048 : 1 << 20);
+                random.nextInt(offloads ? 4 : 2) > 0 ? 2_048 : 1 << 20);
     }
 
     public Map<String, String> serverSettings() {

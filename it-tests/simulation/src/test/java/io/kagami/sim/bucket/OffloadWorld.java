@@ -29,7 +29,7 @@ public final class OffloadWorld {
 
     private static final int CHUNK_BYTES = 2_048;
     private static final int FIRST_TRANSACTIONS = 12;
-    private static final long PATIENCE_MS = 60_000;
+    private static final long PATIENCE_MS = 120_000;
 
     public final World world;
     public final SimBucket bucket;

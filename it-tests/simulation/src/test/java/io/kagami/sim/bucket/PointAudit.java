@@ -42,6 +42,7 @@ final class PointAudit {
 
     private final SimBucket bucket;
     private final BucketMix mix;
+    private final boolean wrongClocks;
     private final Consumer<BucketFact> facts;
     private final Map<String, Timeline> owners = new HashMap<>();
     private final List<Opened> unjudged = new ArrayList<>();
@@ -78,7 +79,8 @@ final class PointAudit {
     /** @param contents null if an object is damaged */
     private record Copy(Contents contents, Set<String> objects) {}
 
-    PointAudit(SimBucket bucket, BucketMix mix, Consumer<BucketFact> facts) {
+    PointAudit(SimBucket bucket, BucketMix mix, boolean wrongClocks, Consumer<BucketFact> facts) {
+        this.wrongClocks = wrongClocks;
         this.bucket = bucket;
         this.mix = mix;
         this.facts = facts;
@@ -151,7 +153,7 @@ final class PointAudit {
     /** A clock that jumps ahead can add an interval to a point's age. */
     private void onExpiry(Opened point) {
         Violation.require(
-                nowMs() - point.begunMs() >= mix.historyMs() / (mix.wrongClocks() ? 2 : 1)
+                nowMs() - point.begunMs() >= mix.historyMs() / (wrongClocks ? 2 : 1)
                         && (!point.key().complete()
                                 || bucket.points().stream()
                                         .anyMatch(other -> other.complete()
@@ -235,7 +237,7 @@ final class PointAudit {
 
     /** Every partition must have had a leader since the last point, because a timeline lacks the last moments of a killed one until then. */
     void judge() {
-        unjudged.forEach(point -> new PointVerdict(point, mix.wrongClocks(), facts).check());
+        unjudged.forEach(point -> new PointVerdict(point, wrongClocks, facts).check());
         unjudged.clear();
     }
 }

@@ -135,6 +135,10 @@ public final class SimBucket {
         return found.get().orElseThrow();
     }
 
+    boolean isIntact(String key) {
+        return objects.containsKey(key) && objects.get(key).equals(written.get(key));
+    }
+
     /** Flips one bit. */
     public void corrupt(String key) {
         Stored object = objects.get(key);

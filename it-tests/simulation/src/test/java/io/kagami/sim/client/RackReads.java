@@ -123,7 +123,7 @@ public final class RackReads {
             return false;
         }
         Map<Long, Long> open = new HashMap<>();
-        for (RecordBatch batch : Logs.batches(leader, leader.startOffset())) {
+        for (RecordBatch batch : Logs.batches(leader, leader.localStartOffset())) {
             if (batch.isControlBatch()) {
                 open.remove(batch.producerId());
             } else if (batch.isTransactional()) {

@@ -8,6 +8,7 @@ import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.disk.Decay;
+import io.kagami.sim.world.Evicted;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.NodeFiles;
@@ -27,9 +28,11 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.utils.Utils;
 
 /** Checks {@link Invariant#REPAIR} on the ready nodes. It takes only the offsets of each log from the product, and parses the files itself. */
 public final class DiskAudit {
@@ -53,6 +56,10 @@ public final class DiskAudit {
         for (Node node : readyNodes()) {
             eventually(() -> checkNode(node));
         }
+        requireEqualReplicas();
+    }
+
+    public void requireEqualReplicas() {
         for (TopicImage topic : world.image().topics().values()) {
             for (int number = 0; number < topic.partitions(); number++) {
                 TopicPartition partition = new TopicPartition(topic.name(), number);
@@ -122,12 +129,11 @@ public final class DiskAudit {
                 views.values().stream().mapToLong(LogView::startOffset).max().orElseThrow();
         Node first = views.keySet().iterator().next();
         long stable = views.get(first).lastStableOffset();
-        List<RecordBatch> reference =
-                read(first, partition, start, views.get(first).endOffset());
+        List<RecordBatch> reference = read(first, partition, start, views.get(first));
         List<?> expected = shown(ReadCommitted.visible(reference), start, stable, compacted);
         views.forEach((node, view) -> {
             String what = partition + " on " + node + " and on " + first;
-            List<RecordBatch> batches = read(node, partition, start, view.endOffset());
+            List<RecordBatch> batches = read(node, partition, start, view);
             expectEqual(
                     what,
                     List.of(view.endOffset(), Math.max(start, view.lastStableOffset())),
@@ -154,19 +160,29 @@ public final class DiskAudit {
         return one.stream().filter(each -> !other.contains(each)).limit(3).toList();
     }
 
-    private static List<RecordBatch> read(Node node, TopicPartition partition, long start, long end) {
-        List<RecordBatch> batches = new ArrayList<>();
+    private List<RecordBatch> read(Node node, TopicPartition partition, long start, LogView view) {
+        Evicted evicted = world.evicted(
+                node,
+                node.partitions()
+                        .replica(partition.topic(), partition.partition())
+                        .orElseThrow());
+        Optional<MemoryRecords> remote = evicted.read(start, view.localStartOffset());
+        expect(
+                remote.isPresent(),
+                () -> partition + " lacks " + view.evicted() + " on " + node + " and in " + evicted.head());
+        List<RecordBatch> batches =
+                new ArrayList<>(Utils.toList(remote.orElseThrow().batches()));
         long next = 0;
         for (Path segment : NodeFiles.of(node, partition, ".log")) {
             int position = 0;
             for (Located located : NodeFiles.batches(segment)) {
                 RecordBatch batch = located.batch();
                 expect(
-                        batch.baseOffset() >= next && batch.nextOffset() <= end,
+                        batch.baseOffset() >= next && batch.nextOffset() <= view.endOffset(),
                         () -> node + " has a misplaced " + located);
                 next = batch.nextOffset();
                 position = located.endPosition();
-                if (next > start) {
+                if (next > Math.max(start, view.localStartOffset())) {
                     batches.add(batch);
                 }
             }

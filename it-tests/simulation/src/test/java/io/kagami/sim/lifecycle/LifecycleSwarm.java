@@ -33,7 +33,7 @@ import org.apache.kafka.common.TopicPartition;
  * receipts' periods and its failover guard end. The two main topics have no compaction or retention. A simulated
  * upgrade runs the feature gates, but not the previous release's code.
  */
-final class LifecycleSwarm {
+public final class LifecycleSwarm {
     private static final int STEPS = 36;
     private static final int STEP_MS_MAX = 1_500;
     private static final int RESPONSE_MS_MAX = 12_000;
@@ -125,11 +125,17 @@ final class LifecycleSwarm {
 
     /** A short seed in which only the topics of the {@link Mistakes} are used. */
     static long runMistakes(long seed, Consumer<LastCopyAudit.Fate> fates) {
-        return World.run(seed, simulated -> {
-            Mix mix = Mix.drawMistakes(seed, simulated.scheduler().newRandom());
-            simulated.describe(mix.toString());
-            new LifecycleSwarm(new LifecycleWorld(simulated, mix, outcome -> {}), true).runMistakes(fates);
-        });
+        return World.run(seed, simulated -> runMistakes(simulated, seed, fates));
+    }
+
+    public static void runMistakes(World simulated, long seed) {
+        runMistakes(simulated, seed, fate -> {});
+    }
+
+    private static void runMistakes(World simulated, long seed, Consumer<LastCopyAudit.Fate> fates) {
+        Mix mix = Mix.drawMistakes(seed, simulated.scheduler().newRandom());
+        simulated.describe(mix.toString());
+        new LifecycleSwarm(new LifecycleWorld(simulated, mix, outcome -> {}), true).runMistakes(fates);
     }
 
     private void runMistakes(Consumer<LastCopyAudit.Fate> fates) {
@@ -161,20 +167,31 @@ final class LifecycleSwarm {
     /** A shorter seed with a backup. Every third is a brief one, whose pipelines have a cut to recover. */
     static long runBucket(long seed, Consumer<BucketFact> facts) {
         return World.run(seed, simulated -> {
-            RandomGenerator random = simulated.scheduler().newRandom();
-            boolean brief = seed % 3 == 2;
-            Mix mix = Stream.generate(() -> brief ? Mix.drawBrief(random, true) : Mix.draw(seed, random))
-                    .filter(drawn -> brief ? !drawn.has(Mix.Option.OLD_NODE) : drawn.pipelines() == null)
-                    .findFirst()
-                    .orElseThrow();
-            BucketMix bucketMix = BucketMix.draw(random, mix.faults().contains(Fault.CLOCK_JUMP));
-            simulated.describe(mix + " " + bucketMix);
-            simulated.scheduler().hooks().lower(Threshold.OBJECT_BYTES_MAX, bucketMix.objectBytes());
-            SimBucket bucket = new SimBucket(simulated);
-            LifecycleWorld world = new LifecycleWorld(simulated, mix, bucketMix.serverSettings(), outcome -> {});
-            new LifecycleSwarm(world, brief)
-                    .runBucket(new Backups(world.mirror, bucket, bucketMix, world.cutAudit, facts));
+            BucketMix mix = BucketMix.draw(simulated.scheduler().newRandom(), false);
+            simulated.describe(mix.toString());
+            simulated.scheduler().hooks().lower(Threshold.OBJECT_BYTES_MAX, mix.objectBytes());
+            runBucket(simulated, seed, new SimBucket(simulated), mix, facts);
         });
+    }
+
+    public static void runBucket(
+            World simulated, long seed, SimBucket bucket, BucketMix bucketMix, Consumer<BucketFact> facts) {
+        RandomGenerator random = simulated.scheduler().newRandom();
+        boolean brief = seed % 3 == 2;
+        Mix mix = Stream.generate(() -> brief ? Mix.drawBrief(random, true) : Mix.draw(seed, random))
+                .filter(drawn -> brief ? !drawn.has(Mix.Option.OLD_NODE) : drawn.pipelines() == null)
+                .findFirst()
+                .orElseThrow();
+        simulated.describe(mix.toString());
+        LifecycleWorld world = new LifecycleWorld(simulated, mix, bucketMix.serverSettings(), outcome -> {});
+        new LifecycleSwarm(world, brief)
+                .runBucket(new Backups(
+                        world.mirror,
+                        bucket,
+                        bucketMix,
+                        mix.faults().contains(Fault.CLOCK_JUMP),
+                        world.cutAudit,
+                        facts));
     }
 
     private void runBucket(Backups backups) {
@@ -200,7 +217,12 @@ final class LifecycleSwarm {
             awaitEndOfFaults();
             faults.kill(world.oldNode.node());
         }
-        backups.withOutage(brief ? () -> failOver(new Disaster(world, commands, faults)) : this::finishTopics);
+        if (brief) {
+            backups.withOutage(() -> failOver(new Disaster(world, commands, faults)));
+            world.cutAudit.readBack();
+        } else {
+            backups.withOutageOfReads(this::finishTopics);
+        }
         backups.finish();
     }
 
@@ -277,6 +299,7 @@ final class LifecycleSwarm {
     private void failOverSoon(Disaster disaster) {
         stepBriefly(disaster);
         failOver(disaster);
+        world.cutAudit.readBack();
     }
 
     private void failOver(Disaster disaster) {
@@ -288,7 +311,6 @@ final class LifecycleSwarm {
         disaster.complete();
         faults.end();
         Health.awaitRecovery(world.simulated);
-        world.cutAudit.readBack();
     }
 
     private void awaitEndOfFaults() {

@@ -27,7 +27,7 @@ import java.util.function.Consumer;
  * <p>The target applies a late write within 4 seconds, which a push must survive, or after at least 30, which may fail
  * it. Every seed allows PUSH_UNVERIFIABLE. Kagami's disks do not fail.
  */
-final class PushSwarm {
+public final class PushSwarm {
     /** A group that only the target has. */
     private static final String BYSTANDER = "bystander";
 
@@ -64,11 +64,17 @@ final class PushSwarm {
 
     /** Returns the hash of the run. */
     static long run(long seed, Consumer<Outcome> outcomes) {
-        return World.run(seed, simulated -> {
-            Mix mix = Mix.draw(simulated.scheduler().newRandom());
-            simulated.describe(mix.toString());
-            new PushSwarm(simulated, mix, outcomes).run();
-        });
+        return World.run(seed, simulated -> run(simulated, outcomes));
+    }
+
+    public static void run(World simulated) {
+        run(simulated, outcome -> {});
+    }
+
+    private static void run(World simulated, Consumer<Outcome> outcomes) {
+        Mix mix = Mix.draw(simulated.scheduler().newRandom());
+        simulated.describe(mix.toString());
+        new PushSwarm(simulated, mix, outcomes).run();
     }
 
     private void run() {

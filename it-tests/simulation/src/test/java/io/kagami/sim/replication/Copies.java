@@ -19,7 +19,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
 
@@ -88,13 +87,10 @@ final class Copies {
     }
 
     long highestLogStart(TopicPartition partition) {
-        return highestLogStart(replicas(partition)).orElse(0);
-    }
-
-    private static OptionalLong highestLogStart(List<Partition> replicas) {
-        return replicas.stream()
+        return replicas(partition).stream()
                 .mapToLong(replica -> replica.view().startOffset())
-                .max();
+                .max()
+                .orElse(0);
     }
 
     /** Whether all replicas have the same end, and know that it is committed and stable. */
@@ -105,16 +101,21 @@ final class Copies {
                 .allMatch(replica -> replica.view().endOffset() == end && replica.lastStableOffset() == end);
     }
 
-    /** Judges each replica at rest as if a consumer read all of it, and compares what they would show. */
+    /** Judges each replica at rest as if a consumer read all of its local log, and compares what they would show. */
     void requireComplete(History history) {
         List<Partition> replicas = replicas(history.partition);
-        long commonStart = highestLogStart(replicas).orElseThrow();
+        long commonStart = replicas.stream()
+                .mapToLong(replica -> replica.view().localStartOffset())
+                .max()
+                .orElseThrow();
         List<Object> shown = new ArrayList<>();
         for (Partition replica : replicas) {
             LogView log = replica.view();
             history.onLogStart(log.startOffset(), history.deletedBelow());
             List<Write> all = history.onRead(
-                    log.startOffset(), Math.max(log.endOffset(), history.knownEnd()), read(log, log.startOffset()));
+                    log.localStartOffset(),
+                    Math.max(log.endOffset(), history.knownEnd()),
+                    read(log, log.localStartOffset()));
             history.requireLatestValues(all);
             shown.add(history.compacted ? values(all) : headers(log, commonStart));
         }

@@ -32,7 +32,7 @@ import org.apache.kafka.common.TopicPartition;
  * accepts a repeated record whose first copy was deleted, and a follower that passes an open transaction whose records
  * were all deleted.
  */
-final class ReplicationSwarm {
+public final class ReplicationSwarm {
     /** Covers the default replica.lag.time.max.ms twice, for a hung disk and for the ISR, and the timeout of a transaction. */
     private static final long PROGRESS_MS = 120_000;
 
@@ -61,17 +61,23 @@ final class ReplicationSwarm {
 
     /** Returns the hash of the run. */
     static long run(long seed, java.util.function.Consumer<Mix> adjustment) {
-        return World.run(seed, world -> {
-            Mix mix = new Mix(world.scheduler().newRandom());
-            mix.racks = seed % 2 == 0;
-            mix.faults.addAll(Corruption.faultsOf(seed));
-            if (Corruption.forced()) {
-                mix.replicas = Math.max(2, mix.replicas);
-            }
-            adjustment.accept(mix);
-            world.describe(mix.toString());
-            new ReplicationSwarm(world, mix).run();
-        });
+        return World.run(seed, world -> run(world, seed, adjustment));
+    }
+
+    public static void run(World world, long seed) {
+        run(world, seed, mix -> {});
+    }
+
+    private static void run(World world, long seed, java.util.function.Consumer<Mix> adjustment) {
+        Mix mix = new Mix(world.scheduler().newRandom());
+        mix.racks = seed % 2 == 0;
+        mix.faults.addAll(Corruption.faultsOf(seed));
+        if (Corruption.forced()) {
+            mix.replicas = Math.max(2, mix.replicas);
+        }
+        adjustment.accept(mix);
+        world.describe(mix.toString());
+        new ReplicationSwarm(world, mix).run();
     }
 
     private void run() {

@@ -6,6 +6,7 @@ public enum Probe {
     ISR_PROPOSAL("broker/partition/core/ReplicaState", "isrChange"),
     LOG_CHANGE("log/SegmentedLog", "publish"),
     TRUNCATION("log/SegmentedLog", "truncateTo"),
+    LOG_RESTART("log/SegmentedLog", "restartAt"),
     STATE_WRITE("broker/mirror/shard/LedShards$Shard", "submit"),
     JOURNAL_APPEND("log/OffsetJournal", "append"),
     BACKLOG_APPEND("log/SegmentedLog", "appendUncached"),

@@ -113,6 +113,10 @@ public enum Invariant {
     BUCKET_OBJECTS,
     /** A frozen cluster keeps its records, and changes nothing on the source or in the bucket. */
     FROZEN,
+    /** What an in-sync replica has evicted lies below its head's offloaded end, in intact chunks. */
+    OFFLOADED_COPY,
+    /** A read of evicted records returns what a local one would, or fails with a retriable error. */
+    OFFLOADED_READS,
     /** Once the faults have ended, the remedies that the notices name lead to a mirrored or a writable topic. */
     NO_DEAD_END
 }

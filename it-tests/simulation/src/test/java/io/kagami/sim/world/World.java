@@ -13,6 +13,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
@@ -47,6 +48,7 @@ public final class World {
 
     private final MetadataAuditor metadata = new MetadataAuditor();
     private final StepAudit steps;
+    private final Map<String, String> defaults = new HashMap<>(SETTINGS);
     private String description = "";
     private BucketReader archive;
 
@@ -130,6 +132,11 @@ public final class World {
         }
     }
 
+    /** For the server files of all later nodes. */
+    public void addDefaults(Map<String, String> settings) {
+        defaults.putAll(settings);
+    }
+
     /** Adds nodes with the ids from 1, of which the first are the voters, and waits until all are ready. One node runs standalone. */
     public void startCluster(int size, int voters, Map<String, String> settings) {
         for (int id = 1; id <= size; id++) {
@@ -144,7 +151,7 @@ public final class World {
             // Of the brokers that are no voters, every second one has no controller listener and polls for its
             // messages.
             boolean polls = node.id() > voters && (node.id() - voters) % 2 == 0;
-            node.settings().putAll(SETTINGS);
+            node.settings().putAll(defaults);
             node.settings()
                     .putAll(Map.of(
                             "node.id",
@@ -185,7 +192,7 @@ public final class World {
     public Node newOtherCluster(String clusterId, int port, Map<String, String> settings) {
         Node node = new Node(
                 1, newMachine(clusterId, "/etc", Node.DATA, Node.METADATA), scheduler, new MetadataAuditor(), steps);
-        node.settings().putAll(SETTINGS);
+        node.settings().putAll(defaults);
         node.settings()
                 .putAll(Map.of(
                         "cluster.id",
@@ -258,9 +265,9 @@ public final class World {
         Violation.require(scheduler.awaitUntil(timeoutMs, condition), Invariant.PROGRESS, otherwise);
     }
 
-    /** Sets what a failure says about the run, such as the choices of its seed. */
+    /** Adds to what a failure says about the run, such as the choices of its seed. */
     public void describe(String text) {
-        description = text;
+        description += text + " ";
         note("run", text);
     }
 

@@ -33,7 +33,7 @@ import java.util.stream.Stream;
  * that the source has deleted again, and a ULE_RECOVERY that waits for a broken replica. Some never evict a fetch
  * session, because the full response afterwards can hide a fault in the handling of idle partitions.
  */
-final class MirrorSwarm {
+public final class MirrorSwarm {
     private static final int STEP_MS_MAX = 600;
     private static final long POLL_MS = 1_000;
     private static final long CATCH_UP_MS = 180_000;
@@ -78,19 +78,25 @@ final class MirrorSwarm {
 
     /** Returns the hash of the run. */
     static long run(long seed, Consumer<Mix> adjustment, Consumer<Outcome> outcomes) {
-        return World.run(seed, world -> {
-            Mix mix = new Mix(world.scheduler().newRandom());
-            mix.faults.addAll(Corruption.faultsOf(seed));
-            if (Corruption.forced()) {
-                mix.replicate();
-            }
-            mix.racks = mix.nodes > 1 && seed % 3 != 0;
-            mix.evictsSessions = seed % 4 != 0;
-            mix.syncsQuotas = seed % 2 != 0;
-            adjustment.accept(mix);
-            world.describe(mix.toString());
-            new MirrorSwarm(world, mix, outcomes).run();
-        });
+        return World.run(seed, world -> run(world, seed, adjustment, outcomes));
+    }
+
+    public static void run(World world, long seed) {
+        run(world, seed, mix -> {}, outcome -> {});
+    }
+
+    private static void run(World world, long seed, Consumer<Mix> adjustment, Consumer<Outcome> outcomes) {
+        Mix mix = new Mix(world.scheduler().newRandom());
+        mix.faults.addAll(Corruption.faultsOf(seed));
+        if (Corruption.forced()) {
+            mix.replicate();
+        }
+        mix.racks = mix.nodes > 1 && seed % 3 != 0;
+        mix.evictsSessions = seed % 4 != 0;
+        mix.syncsQuotas = seed % 2 != 0;
+        adjustment.accept(mix);
+        world.describe(mix.toString());
+        new MirrorSwarm(world, mix, outcomes).run();
     }
 
     private void run() {
