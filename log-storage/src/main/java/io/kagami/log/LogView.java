@@ -21,6 +21,11 @@ public interface LogView {
         return startOffset();
     }
 
+    /** Whether this disk has all records from the offset on. */
+    default boolean isLocalFrom(long offset) {
+        return Math.max(offset, startOffset()) >= localStartOffset();
+    }
+
     /** The offsets between the two starts. */
     default EvictedRange evicted() {
         return EvictedRange.NONE;

@@ -2,6 +2,7 @@ package io.kagami.mirror.align;
 
 import io.kagami.log.LogReader;
 import io.kagami.log.LogView;
+import io.kagami.log.NotLocalException;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.core.config.SourceRetention;
 import io.kagami.mirror.loop.Flow;
@@ -29,8 +30,8 @@ record ExpiryCheck(LeaderContext mirror, SourceCluster source, RecopyCheck.Log l
                 .orElseThrow(() -> new IllegalStateException("the destination log is not open"))
                 .view();
         return sourceOffset(OffsetQuery.LAST_STABLE.timestamp()).thenCompose(sourceEnd -> new Flow(mirror.executor())
-                .on(CompletableFuture.supplyAsync(
-                        () -> retention.couldLeave(estimateBytes(view, sourceEnd - offset))
+                .on(NotLocalException.retry(
+                        () -> (retention.bytes() >= 0 && retention.couldLeave(estimateBytes(view, sourceEnd - offset)))
                                 || beginsExpired(view, keptFromMs),
                         mirror.pushes().readers()))
                 .thenCompose(expired -> expired || keptFromMs < 0

@@ -4,6 +4,7 @@ import io.kagami.log.LogReader;
 import io.kagami.log.LogReader.Check;
 import io.kagami.log.LogReader.Chunk;
 import io.kagami.log.LogView;
+import io.kagami.log.NotLocalException;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.MirrorContext;
@@ -101,7 +102,7 @@ final class RecopyCheck {
                         failed.accept("the destination log is not open");
                     } else {
                         mirror.onLoop(
-                                CompletableFuture.supplyAsync(
+                                NotLocalException.retry(
                                         () -> batchBoundary(local.get().view(), sourceStart),
                                         mirror.pushes().readers()),
                                 then,

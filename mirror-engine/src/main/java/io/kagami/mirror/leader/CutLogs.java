@@ -207,11 +207,10 @@ final class CutLogs {
         return CompletableFuture.supplyAsync(
                 () -> {
                     TailScan tail = new TailScan(cut);
-                    new LogHeaders()
-                            .read(view, Math.max(cut.endOffset(), view.startOffset()), endOffset, Long.MAX_VALUE, tail);
+                    new LogHeaders().readAll(view, Math.max(cut.endOffset(), view.startOffset()), endOffset, tail);
                     CutPlan plan = tail.plan(view.startOffset(), endOffset);
                     return compacted && plan.commits() > 0 ? cleaned : plan;
                 },
-                mirror.pushes().readers());
+                mirror.pushes().readers(view, cut.endOffset()));
     }
 }

@@ -1,6 +1,8 @@
 package io.kagami.mirror.leader;
 
 import io.kagami.log.LogView;
+import io.kagami.log.NotLocalException;
+import io.kagami.log.StaleViewException;
 import io.kagami.log.core.Removal;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
@@ -18,6 +20,7 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.DeletionCheck;
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
 import java.util.Collections;
 import java.util.List;
@@ -27,6 +30,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Tells a mistaken deletion on the source from retention and from an ordinary purge. A mistake has removed a record that the source's retention
@@ -45,6 +49,7 @@ public final class DeletionReview implements DeletionCheck {
     private static final long PATIENCE_MS = 90_000;
 
     private static final long REREAD_MS = 1_000;
+    private static final long OUTAGE_RETRY_MS = 5_000;
 
     private final LeaderContext mirror;
     private final SourceCluster source;
@@ -110,23 +115,27 @@ public final class DeletionReview implements DeletionCheck {
         }
 
         CompletableFuture<Optional<Mistake>> findMistake() {
-            // A copy-back reads other nodes, so it needs them only if the deletion has passed a group.
-            return (handedOver ? CompletableFuture.completedFuture(true) : losesRecordFrom(startOffset))
+            // Other nodes and the bucket are read only if the deletion has passed a group.
+            boolean remote = handedOver || (!view().isLocalFrom(0) && !isOnlyCompacted());
+            return (remote ? CompletableFuture.completedFuture(true) : losesRecordFrom(startOffset))
                     .thenCompose(loses -> loses ? judge() : ORDINARY);
         }
 
         /** Kafka purges no topic that is only compacted, so a wrong policy was reverted. The readers of such a topic often have no group. */
         private CompletableFuture<Optional<Mistake>> judge() {
-            boolean onlyCompacted = configs.last(id.topic())
-                    .filter(onSource -> "compact".equals(onSource.values().get("cleanup.policy")))
-                    .isPresent();
-            if (!onlyCompacted || handedOver || mirror.config().syncs().destructiveConfigs()) {
+            if (!isOnlyCompacted() || handedOver || mirror.config().syncs().destructiveConfigs()) {
                 return readGroups(!isRepartitionTopic());
             }
             return CompletableFuture.completedFuture(Optional.of(new Mistake(
                     id,
                     new Removal.Extent(startOffset, endOffset),
                     "the source deleted these offsets, although its cleanup.policy is compact")));
+        }
+
+        private boolean isOnlyCompacted() {
+            return configs.last(id.topic())
+                    .filter(onSource -> "compact".equals(onSource.values().get("cleanup.policy")))
+                    .isPresent();
         }
 
         private boolean isRepartitionTopic() {
@@ -184,8 +193,19 @@ public final class DeletionReview implements DeletionCheck {
                     ? Stages.<SourceConfigs.Found>of(found -> configs.read(List.of(id.topic()), found::complete))
                     : DONE;
             Mistake mistake = new Mistake(id, new Removal.Extent(startOffset, endOffset), cause);
-            return read.thenCompose(fresh -> losesRecordFrom(firstUnread))
+            return read.thenCompose(fresh -> despiteOutage(() -> losesRecordFrom(firstUnread)))
                     .thenApply(loses -> loses ? Optional.of(mistake) : Optional.empty());
+        }
+
+        /** A new review would not do, because the passed groups have reset their offsets by then. */
+        private CompletableFuture<Boolean> despiteOutage(Supplier<CompletableFuture<Boolean>> read) {
+            return flow.iterate(Optional.<Boolean>empty(), Optional::isPresent, unknown -> read.get()
+                            .thenApply(Optional::of)
+                            .exceptionallyCompose(failure -> Causes.of(failure) instanceof NotLocalException
+                                            || Causes.of(failure) instanceof StaleViewException
+                                    ? flow.delay(OUTAGE_RETRY_MS).thenApply(later -> unknown)
+                                    : CompletableFuture.failedFuture(failure)))
+                    .thenApply(Optional::orElseThrow);
         }
 
         private CompletableFuture<Boolean> losesRecordFrom(long offset) {

@@ -4,12 +4,14 @@ import io.kagami.log.LogReader;
 import io.kagami.log.LogReader.Check;
 import io.kagami.log.LogReader.Chunk;
 import io.kagami.log.LogView;
+import io.kagami.log.NotLocalException;
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
 import io.kagami.mirror.core.cut.HeaderReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Reads the batch headers of a log, and skips the records of large batches. It blocks on the disk. */
 final class LogHeaders {
@@ -30,15 +32,20 @@ final class LogHeaders {
     }
 
     /**
-     * Returns the offset up to which it has read, which is {@code toOffset} unless the reader or the limit has ended it.
+     * Returns the offset up to which it has read, which is {@code toOffset} unless the reader, the limit or a missing download has ended it.
      *
      * @param bytesMax it stops once the batches add up to this
+     * @throws NotLocalException only if it has read nothing
      */
     long read(LogView view, long fromOffset, long toOffset, long bytesMax, HeaderReader reader) {
         LogReader log = new LogReader(view, Check.COLD, sliceBytes);
         long offset = fromOffset;
         for (long bytes = 0; offset < toOffset && bytes < bytesMax; ) {
-            try (Chunk chunk = log.read(offset, toOffset).orThrow()) {
+            LogReader.Result result = log.read(offset, toOffset);
+            if (result instanceof LogReader.Unavailable && offset > fromOffset) {
+                return offset;
+            }
+            try (Chunk chunk = result.orThrow()) {
                 if (chunk.isEmpty()) {
                     return toOffset;
                 }
@@ -67,6 +74,18 @@ final class LogHeaders {
             }
         }
         return offset;
+    }
+
+    /** Reads until the range or the reader ends it, and waits for the bucket. */
+    void readAll(LogView view, long fromOffset, long toOffset, HeaderReader reader) {
+        AtomicBoolean more = new AtomicBoolean(true);
+        for (long offset = fromOffset; offset < toOffset && more.get(); ) {
+            long from = offset;
+            offset = NotLocalException.await(() -> read(view, from, toOffset, Long.MAX_VALUE, (header, at, control) -> {
+                more.set(reader.read(header, at, control));
+                return more.get();
+            }));
+        }
     }
 
     private void fill(Chunk chunk, int position, int bytes) throws IOException {

@@ -404,6 +404,9 @@ public final class MirrorLeader implements LeaderCalls {
     public CompletionStage<RemovalCount> countRemovals(
             Map<MirrorPartition, Long> sourceStarts, Map<String, String> configs) {
         RemovalCounter counter = new RemovalCounter(configs, mirror.executor().nowMs());
+        boolean local = sourceStarts.keySet().stream()
+                .flatMap(id -> mirror.local().log(id).stream())
+                .allMatch(log -> log.view().isLocalFrom(0));
         return CompletableFuture.supplyAsync(
                 () -> sourceStarts.entrySet().stream()
                         .map(each -> counter.count(
@@ -414,7 +417,7 @@ public final class MirrorLeader implements LeaderCalls {
                                                 "the log of " + each.getKey() + " is not open")),
                                 each.getValue()))
                         .reduce(RemovalCount.NONE, RemovalCount::plus),
-                mirror.pushes().readers());
+                local ? mirror.pushes().readers() : mirror.pushes().bucketReaders());
     }
 
     /** Reads the source's metadata and the stored positions first, because the topic need not be in a mirror. */

@@ -4,6 +4,7 @@ import io.kagami.log.LogReader;
 import io.kagami.log.LogReader.Check;
 import io.kagami.log.LogReader.Chunk;
 import io.kagami.log.LogView;
+import io.kagami.log.NotLocalException;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.status.RemovalCount;
 import io.kagami.protocol.records.BatchView;
@@ -21,7 +22,7 @@ import org.apache.kafka.common.utils.Utils;
 
 /**
  * Counts the committed records of one topic that retention and compaction may remove now. Both work on whole segments,
- * so the records go only as their segments roll. It blocks on the disk, and is used by one thread at a time.
+ * so the records go only as their segments roll. It blocks on the disk and the bucket, and is used by one thread at a time.
  */
 final class RemovalCounter {
     private static final int READ_BYTES = 1 << 20;
@@ -48,7 +49,7 @@ final class RemovalCounter {
         long compactedEnd = !hasPolicy("compact") ? 0 : lagMs == 0 ? view.endOffset() : youngerThan(view, lagMs);
         Scan scan = new Scan(view, startOffset, Math.max(startOffset, Math.min(compactedEnd, log.lastStableOffset())));
         while (scan.offset < scan.endOffset && bytesLeft > 0) {
-            scan.read();
+            bytesLeft -= NotLocalException.await(scan::read);
         }
         long unread = Math.max(0, scan.endOffset - scan.offset);
         // Each unread record can remove itself and, as a tombstone, one that was read.
@@ -70,22 +71,24 @@ final class RemovalCounter {
         long high = bytes < 0 ? low : view.endOffset();
         while (low < high) {
             long middle = high - (high - low) / 2;
-            if (view.sizeFrom(middle) >= bytes) {
+            if (NotLocalException.await(() -> view.sizeFrom(middle)) >= bytes) {
                 low = middle;
             } else {
                 high = middle - 1;
             }
         }
-        long bySize = low == view.startOffset() ? low : view.endIfTruncated(low);
+        long limit = low;
+        long bySize = limit == view.startOffset() ? limit : NotLocalException.await(() -> view.endIfTruncated(limit));
         return number("retention.ms") < 0 ? bySize : Math.max(bySize, youngerThan(view, number("retention.ms")));
     }
 
     private long youngerThan(LogView view, long ageMs) {
-        return LogReader.offsetAtOrAfter(view, Math.max(0, nowMs - ageMs)).orElse(view.endOffset());
+        return NotLocalException.await(() -> LogReader.offsetAtOrAfter(view, Math.max(0, nowMs - ageMs)))
+                .orElse(view.endOffset());
     }
 
     /** Every record below the new start offset goes. From there to the end offset, the latest value of each key stays. */
-    private final class Scan {
+    private static final class Scan {
         private final LogReader log;
         private final long startOffset;
         private final long endOffset;
@@ -101,13 +104,13 @@ final class RemovalCounter {
             this.offset = view.startOffset();
         }
 
-        void read() {
+        /** Returns the size of the batches. It counts nothing before it has them and their aborts. */
+        int read() {
             try (Chunk chunk = log.read(offset, endOffset).orThrow()) {
                 if (chunk.isEmpty()) {
                     offset = endOffset;
-                    return;
+                    return 0;
                 }
-                bytesLeft -= chunk.sizeInBytes();
                 CommitFilter filter = new CommitFilter(chunk.aborted().stream()
                         .map(aborted -> new AbortedTransaction()
                                 .setProducerId(aborted.producerId())
@@ -119,6 +122,7 @@ final class RemovalCounter {
                     }
                     offset = batch.lastOffset() + 1;
                 }
+                return chunk.sizeInBytes();
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

@@ -2,6 +2,7 @@ package io.kagami.mirror.leader;
 
 import io.kagami.log.LogReader;
 import io.kagami.log.LogView;
+import io.kagami.log.NotLocalException;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.core.align.CopyBack;
@@ -18,8 +19,13 @@ record UnexpiredRecords(LeaderContext mirror, Deletion deletion, SourceRetention
     CompletableFuture<Boolean> inLog(LogView view, long fromOffset, long sourceEnd) {
         long keptFromMs = retention.keptFromMs(mirror.executor().nowMs());
         return CompletableFuture.supplyAsync(
-                () -> !retention.couldLeave(remainingBytes(view, sourceEnd)) && hasRecord(view, fromOffset, keptFromMs),
-                mirror.pushes().readers());
+                () -> !exceededSize(view, sourceEnd) && hasRecord(view, fromOffset, keptFromMs),
+                mirror.pushes().readers(view, 0));
+    }
+
+    private boolean exceededSize(LogView view, long sourceEnd) {
+        return retention.bytes() >= 0
+                && retention.couldLeave(NotLocalException.await(() -> remainingBytes(view, sourceEnd)));
     }
 
     /** The size of the source's log. The records that are not mirrored yet are assumed to have the average size. */
@@ -36,10 +42,13 @@ record UnexpiredRecords(LeaderContext mirror, Deletion deletion, SourceRetention
     private boolean hasRecord(LogView view, long fromOffset, long keptFromMs) {
         long first = Math.max(fromOffset, view.startOffset());
         if (keptFromMs >= 0) {
-            first = Math.max(first, LogReader.offsetAtOrAfter(view, keptFromMs).orElse(endIn(view)));
+            first = Math.max(
+                    first,
+                    NotLocalException.await(() -> LogReader.offsetAtOrAfter(view, keptFromMs))
+                            .orElse(endIn(view)));
         }
         AtomicBoolean found = new AtomicBoolean();
-        new LogHeaders(SLICE_BYTES).read(view, first, endIn(view), Long.MAX_VALUE, (header, at, control) -> {
+        new LogHeaders(SLICE_BYTES).readAll(view, first, endIn(view), (header, at, control) -> {
             found.set(!BatchHeader.control(header, at) && BatchHeader.recordCount(header, at) > 0);
             return !found.get();
         });

@@ -98,5 +98,13 @@ public interface LocalPushes {
     /** Runs work that reads a disk or decompresses batches. Callers bound the number of tasks. */
     Executor readers();
 
+    /** As {@link #readers}, for work that may wait for the bucket. */
+    Executor bucketReaders();
+
+    /** For work that waits for the downloads of this view's records from the offset on. */
+    default Executor readers(LogView view, long fromOffset) {
+        return view.isLocalFrom(fromOffset) ? readers() : bucketReaders();
+    }
+
     RetainedRecords retained();
 }

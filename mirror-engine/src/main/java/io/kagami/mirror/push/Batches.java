@@ -3,6 +3,7 @@ package io.kagami.mirror.push;
 import io.kagami.log.LogReader;
 import io.kagami.log.LogReader.Check;
 import io.kagami.log.LogReader.Chunk;
+import io.kagami.log.NotLocalException;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
@@ -82,6 +83,11 @@ record Batches(List<Batch> all, long nextOffset) {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** As {@link #read}, but it also waits for the bucket; see {@link PushContext#scan}. */
+    static Batches await(LeaderLog log, long from, int bytesMax) {
+        return NotLocalException.await(() -> read(log, from, bytesMax, ByteBuffer::allocate));
     }
 
     private static List<AbortedTransaction> aborted(Chunk chunk) {

@@ -3,13 +3,15 @@ package io.kagami.mirror.push;
 import io.kagami.mirror.core.push.PushCost;
 import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
-import java.nio.ByteBuffer;
 import java.util.LongSummaryStatistics;
 
-/** Counts the holes that a push must fill. It reads a small log whole, and evenly spaced samples of a large one. It blocks on the disk. */
+/** Counts the holes that a push must fill. It reads a small log whole, and evenly spaced samples of a large one. It blocks on the disk and the bucket. */
 final class CostEstimate {
     private static final int SAMPLES = 32;
     private static final int SAMPLE_BYTES = 256 << 10;
+
+    /** Each downloads a whole extent. */
+    private static final int BUCKET_SAMPLES = 8;
 
     private CostEstimate() {}
 
@@ -19,8 +21,9 @@ final class CostEstimate {
         long end = log.lastStableOffset();
         double holes = (double) (offset - from);
         double runs = Math.min(1, holes);
-        for (int left = SAMPLES; offset < end; left--) {
-            Batches sample = Batches.read(log, offset, SAMPLE_BYTES, ByteBuffer::allocate);
+        boolean cheap = log.view().isLocalFrom(from) || PushLag.bytesFrom(log, from) <= SAMPLES * SAMPLE_BYTES;
+        for (int left = cheap ? SAMPLES : BUCKET_SAMPLES; offset < end; left--) {
+            Batches sample = Batches.await(log, offset, SAMPLE_BYTES);
             long next = Math.max(sample.nextOffset(), offset + (end - offset) / left);
             double weight = (double) (next - offset) / (sample.nextOffset() - offset);
             LongSummaryStatistics gaps = gaps(sample, offset);

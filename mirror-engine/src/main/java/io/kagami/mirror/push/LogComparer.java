@@ -12,7 +12,6 @@ import io.kagami.mirror.source.RangeReader;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.MalformedRecords;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -37,6 +36,9 @@ final class LogComparer {
     private final RangeReader ranges;
     private final Flow.Gate steps;
 
+    /** Steps that wait for the bucket must not delay the others. */
+    private final Flow.Gate bucketSteps;
+
     /** Grows only while responses are fast, so that a slow link causes no timeouts. */
     private int fetchBytes = FETCH_BYTES_MIN;
 
@@ -44,6 +46,7 @@ final class LogComparer {
         this.context = context;
         this.ranges = ranges;
         this.steps = new Flow.Gate(context.flow(), STEPS_AT_ONCE);
+        this.bucketSteps = new Flow.Gate(context.flow(), STEPS_AT_ONCE / 2);
     }
 
     CompletableFuture<Result> step(Pair pair, long from, long to, int bytes) {
@@ -64,7 +67,9 @@ final class LogComparer {
             BiFunction<List<BatchView>, IntSupplier, CompletionStage<?>> onlyOnTarget) {
         SourceKey key =
                 new SourceKey(pair.id().topic(), pair.targetTopicId(), pair.id().partition());
-        return steps.run(() -> fetch(key, from, bytes).thenCompose(fetched -> {
+        boolean local = context.mirror().pushes().log(pair.id()).stream()
+                .allMatch(log -> log.view().isLocalFrom(from));
+        return (local ? steps : bucketSteps).run(() -> fetch(key, from, bytes).thenCompose(fetched -> {
             if (fetched.throttleMs() > 0) {
                 return context.flow()
                         .delay(Math.min(QUOTA_PAUSE_MAX_MS, fetched.throttleMs()))
@@ -77,24 +82,21 @@ final class LogComparer {
             if (expired > from) {
                 return completedFuture(Result.at(expired));
             }
-            return completedFuture(fetched)
-                    .thenComposeAsync(
-                            batches -> {
-                                RecordComparison comparison = new RecordComparison(pair.rules(), local(pair.id()));
-                                Batches target = Batches.of(
-                                        batches.batches(),
-                                        next -> batches.aborted(),
-                                        batches.startOffset() > from ? batches.startOffset() : to);
-                                if (target.nextOffset() <= from) {
-                                    throw new MalformedRecords(
-                                            "the target has responded with batches below offset " + from);
-                                }
-                                Result result = comparison.run(target, from, to);
-                                return onlyOnTarget
-                                        .apply(comparison.onlyOnTarget(), () -> hashAt(target, result.nextOffset() - 1))
-                                        .thenApply(taken -> result);
-                            },
-                            context.mirror().pushes().readers())
+            return context.scan(pair.id(), from, log -> {
+                        RecordComparison comparison = new RecordComparison(pair.rules(), local(log));
+                        Batches target = Batches.of(
+                                fetched.batches(),
+                                next -> fetched.aborted(),
+                                fetched.startOffset() > from ? fetched.startOffset() : to);
+                        if (target.nextOffset() <= from) {
+                            throw new MalformedRecords("the target has responded with batches below offset " + from);
+                        }
+                        Result result = comparison.run(target, from, to);
+                        return onlyOnTarget
+                                .apply(comparison.onlyOnTarget(), () -> hashAt(target, result.nextOffset() - 1))
+                                .thenApply(taken -> result);
+                    })
+                    .thenCompose(taken -> taken)
                     .whenComplete((result, failure) -> fetched.close());
         }));
     }
@@ -148,15 +150,14 @@ final class LogComparer {
                 });
     }
 
-    private RecordComparison.Local local(MirrorPartition id) {
-        LocalPushes.LeaderLog log = context.log(id);
+    private static RecordComparison.Local local(LocalPushes.LeaderLog log) {
         return new RecordComparison.Local(
                 log.view().startOffset(),
                 log.lastStableOffset(),
                 log.view().compactedTo(),
                 log.view().removals().endOffset(),
                 log.view()::epochAt,
-                from -> Batches.read(log, from, LOCAL_READ_BYTES, ByteBuffer::allocate));
+                from -> Batches.await(log, from, LOCAL_READ_BYTES));
     }
 
     /** Ends at the first difference. */

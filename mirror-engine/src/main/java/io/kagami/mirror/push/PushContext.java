@@ -1,5 +1,6 @@
 package io.kagami.mirror.push;
 
+import io.kagami.log.NotLocalException;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.WriteLease;
 import io.kagami.mirror.core.push.PushProgress;
@@ -84,10 +85,25 @@ final class PushContext {
                         "the log of " + id + " is offline, or its leader is changing"));
     }
 
-    /** Runs work that blocks on the partition's log. */
+    /** Runs a lookup in the partition's log, and repeats it after each download that it needs. */
     <T> CompletableFuture<T> read(MirrorPartition id, Function<LeaderLog, T> work) {
-        return flow().on(CompletableFuture.supplyAsync(
+        return flow().on(NotLocalException.retry(
                 () -> work.apply(log(id)), mirror.pushes().readers()));
+    }
+
+    /** Runs work that waits for the downloads of the records from an offset on. It completes on the reader thread. */
+    <T> CompletableFuture<T> scan(MirrorPartition id, long fromOffset, Function<LeaderLog, T> work) {
+        return CompletableFuture.completedFuture(id)
+                .thenComposeAsync(
+                        same -> {
+                            LeaderLog log = log(id);
+                            return log.view().isLocalFrom(fromOffset)
+                                    ? CompletableFuture.completedFuture(work.apply(log))
+                                    : CompletableFuture.supplyAsync(
+                                            () -> work.apply(log(id)),
+                                            mirror.pushes().bucketReaders());
+                        },
+                        mirror.pushes().readers());
     }
 
     /** Hands out a broker's connections in turn. */

@@ -1,10 +1,12 @@
 package io.kagami.mirror.push;
 
+import io.kagami.log.NotLocalException;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.push.ChunkEncoder.Chunk;
+import io.kagami.protocol.Causes;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -65,9 +67,13 @@ final class PushWindow {
     /** The caller must {@link #release} the chunk, or cancel the future. */
     CompletableFuture<Chunk> read(Read read) {
         Turn turn = new Turn(read, new CompletableFuture<>());
+        enqueue(turn);
+        return turn.chunk();
+    }
+
+    private void enqueue(Turn turn) {
         turns.add(turn);
         admit();
-        return turn.chunk();
     }
 
     private void admit() {
@@ -110,7 +116,13 @@ final class PushWindow {
                 },
                 failure -> {
                     reading--;
-                    turn.chunk().completeExceptionally(failure);
+                    if (Causes.of(failure) instanceof NotLocalException miss && miss.isDownloading()) {
+                        // Other partitions read during the download.
+                        encoders.push(encoder);
+                        miss.ended().thenRun(() -> mirror.executor().post(() -> enqueue(turn)));
+                    } else {
+                        turn.chunk().completeExceptionally(failure);
+                    }
                     admit();
                 });
     }

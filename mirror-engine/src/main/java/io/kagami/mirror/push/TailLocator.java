@@ -8,7 +8,6 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.RecordComparison.Result;
 import io.kagami.mirror.push.RecordComparison.Rules;
 import io.kagami.protocol.records.BatchView;
-import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
@@ -105,12 +104,11 @@ record TailLocator(PushContext context, MirrorPartition id, TailRange range) {
     }
 
     private CompletableFuture<Long> firstLocalOffset(long from, long to) {
-        return context.read(id, log -> {
+        return context.flow().on(context.scan(id, from, log -> {
             long start = Math.max(from, log.view().startOffset());
-            LogCursor cursor =
-                    new LogCursor(offset -> Batches.read(log, offset, PROBE_BYTES, ByteBuffer::allocate), start, to);
+            LogCursor cursor = new LogCursor(offset -> Batches.await(log, offset, PROBE_BYTES), start, to);
             return Math.max(start, cursor.offset());
-        });
+        }));
     }
 
     /** Compares one fetch, which is repeated if a quota has left it empty. */

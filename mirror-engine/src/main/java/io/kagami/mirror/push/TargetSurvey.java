@@ -2,6 +2,7 @@ package io.kagami.mirror.push;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.log.NotLocalException;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.push.Push;
@@ -176,20 +177,21 @@ final class TargetSurvey {
 
     private CompletableFuture<Survey> result(History history, Notice difference) {
         Deletions deletions = Deletions.of(context.mirror(), id);
-        return context.read(id, local -> {
+        return context.flow().on(context.scan(id, 0, local -> {
             PushProgress start = start(history.known(), local);
             Notice tail = difference == null && log.endOffset() > local.lastStableOffset()
                     ? TargetCheck.longer(log, local)
                     : difference;
             Notice obstacle = tail != null
                     ? obstacleOf(tail)
-                    : deletions.obstacle(log, local, start).orElse(null);
+                    : NotLocalException.await(() -> deletions.obstacle(log, local, start))
+                            .orElse(null);
             return new Survey(
                     start,
                     obstacle == null ? CostEstimate.of(local, start.origin()) : PushCost.NONE,
                     obstacle,
                     log.startOffset() > local.view().startOffset());
-        });
+        }));
     }
 
     private Notice obstacleOf(Notice difference) {

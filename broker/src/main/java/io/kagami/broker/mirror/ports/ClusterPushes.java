@@ -38,12 +38,14 @@ import org.apache.kafka.common.Uuid;
 /** Pushed topics as the mirror engine sees them. The threads {@code push} end when they are idle. Thread-safe. */
 public final class ClusterPushes implements LocalPushes, AutoCloseable {
     private static final int READER_THREADS = 2;
+    private static final int BUCKET_THREADS = 8;
 
     private final Cluster cluster;
     private final Partitions partitions;
     private final RetainedRecords retained;
     private final SharedCall<PushRecord.Report, ClusterImage> reports;
     private final ExecutorService readers = Platform.current().newPool("push", READER_THREADS);
+    private final ExecutorService bucketReaders = Platform.current().newPool("mirror-bucket", BUCKET_THREADS);
 
     public ClusterPushes(Cluster cluster, Partitions partitions, NodeCalls calls) {
         this.cluster = cluster;
@@ -144,9 +146,15 @@ public final class ClusterPushes implements LocalPushes, AutoCloseable {
         return readers;
     }
 
+    @Override
+    public Executor bucketReaders() {
+        return bucketReaders;
+    }
+
     /** Does not interrupt, because that would close a segment's file. */
     @Override
     public void close() {
         readers.shutdown();
+        bucketReaders.shutdown();
     }
 }

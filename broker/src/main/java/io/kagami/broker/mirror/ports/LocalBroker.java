@@ -10,6 +10,7 @@ import io.kagami.broker.partition.core.Watermarks;
 import io.kagami.log.LogReader;
 import io.kagami.log.LogView;
 import io.kagami.log.LogView.EpochEnd;
+import io.kagami.log.NotLocalException;
 import io.kagami.log.SalvageFile;
 import io.kagami.log.StartDigest;
 import io.kagami.log.StorageFault;
@@ -27,6 +28,7 @@ import io.kagami.mirror.ports.LocalPartitions.Result;
 import io.kagami.mirror.ports.LocalPartitions.StopMarks;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.platform.Tasks;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -43,6 +45,7 @@ public final class LocalBroker implements LocalPartitions {
             new AppendOutcome(Result.NOT_MIRRORED, new Position(-1, -1, -1, -1, -1, 0));
 
     private static final long COMMIT_TIMEOUT_MS = 10_000;
+    private static final long TIMESTAMP_WAIT_MS = 3_000;
 
     private final Cluster cluster;
     private final MirrorChanges changes;
@@ -169,15 +172,12 @@ public final class LocalBroker implements LocalPartitions {
 
     @Override
     public CompletionStage<Long> endIfTruncated(MirrorPartition partition, long endOffset) {
-        return on(
-                partition,
-                local -> CompletableFuture.supplyAsync(() -> local.view().endIfTruncated(endOffset), local.loop()));
+        return read(partition, view -> view.endIfTruncated(endOffset));
     }
 
     @Override
     public CompletionStage<Optional<ByteBuffer>> lastBatch(MirrorPartition partition, long below) {
-        return on(
-                partition, local -> CompletableFuture.supplyAsync(() -> lastBatch(local.view(), below), local.loop()));
+        return read(partition, view -> lastBatch(view, below));
     }
 
     private static Optional<ByteBuffer> lastBatch(LogView view, long below) {
@@ -299,15 +299,19 @@ public final class LocalBroker implements LocalPartitions {
 
     @Override
     public CompletionStage<StopMarks> stopMarks(MirrorPartition partition, long mirroredEnd) {
-        return on(
-                partition,
-                local -> CompletableFuture.supplyAsync(
-                        () -> StopMarksReader.read(local.view(), mirroredEnd), local.loop()));
+        CompletionStage<StopMarks> marks = read(partition, view -> StopMarksReader.read(view, mirroredEnd, true));
+        if (view(partition, (local, view) -> view.isLocalFrom(mirroredEnd - 1)).orElse(true)) {
+            return marks;
+        }
+        // A failover does not wait for the bucket because of a timestamp.
+        return Tasks.orTimeout(marks.toCompletableFuture(), TIMESTAMP_WAIT_MS)
+                .exceptionallyCompose(
+                        failure -> read(partition, view -> StopMarksReader.read(view, mirroredEnd, false)));
     }
 
     @Override
     public CompletionStage<Optional<Times>> times(MirrorPartition partition, long from) {
-        return on(partition, local -> CompletableFuture.supplyAsync(() -> times(local.view(), from), local.loop()));
+        return read(partition, view -> times(view, from));
     }
 
     private static Optional<Times> times(LogView view, long from) {
@@ -321,6 +325,11 @@ public final class LocalBroker implements LocalPartitions {
         } catch (IOException e) {
             throw new StorageFault("cannot read the timestamps of the local records: " + e.getMessage(), e);
         }
+    }
+
+    /** Runs a lookup on the loop, and repeats it after each download that it needs. */
+    private <T> CompletionStage<T> read(MirrorPartition partition, Function<LogView, T> lookup) {
+        return on(partition, local -> NotLocalException.retry(() -> lookup.apply(local.view()), local.loop()));
     }
 
     private <T> CompletionStage<T> on(MirrorPartition partition, Function<Partition, CompletionStage<T>> work) {

@@ -30,10 +30,10 @@ final class StopMarksReader {
     }
 
     /** @throws StorageFault when the disk fails */
-    static StopMarks read(LogView view, long mirroredEnd) {
+    static StopMarks read(LogView view, long mirroredEnd, boolean withTimestamp) {
         StopMarksReader reader = new StopMarksReader(view);
         try {
-            long timestampMs = reader.timestampBelow(mirroredEnd);
+            long timestampMs = withTimestamp ? reader.timestampBelow(mirroredEnd) : -1;
             reader.walk(mirroredEnd);
             return new StopMarks(timestampMs, reader.aborted, reader.endOffset);
         } catch (IOException e) {

@@ -16,6 +16,7 @@ import io.kagami.log.StorageFault;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.verify.VisibilityCheck.Outcomes;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.Causes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import java.util.zip.CRC32;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -38,7 +40,7 @@ final class LocalReplicas implements ReplicaLogs {
     private final Executor loop;
 
     /** Batches in a pooled buffer. */
-    record Lease(Batches batches, ByteBuf buffer) implements AutoCloseable {
+    record Lease(Batches batches, ByteBuf buffer, boolean fromBucket) implements AutoCloseable {
         Digest digest() {
             CRC32 crc = new CRC32();
             crc.update(batches.bytes().duplicate());
@@ -62,34 +64,43 @@ final class LocalReplicas implements ReplicaLogs {
 
     @Override
     public CompletionStage<Digest> digest(Range range) {
-        return CompletableFuture.supplyAsync(
-                () -> {
-                    try (Lease lease = lease(range)) {
-                        return lease.digest();
-                    }
-                },
-                loop);
+        return afterDownloads(() -> {
+            LogView view = view(range);
+            if (range.to() > view.startOffset() && !view.isLocalFrom(range.to() - 1)) {
+                return Digest.evicted(Math.max(range.from(), view.startOffset()));
+            }
+            try (Lease lease = lease(range)) {
+                return lease.digest();
+            }
+        });
     }
 
     @Override
     public CompletionStage<Batches> read(Range range) {
-        return CompletableFuture.supplyAsync(
-                () -> {
-                    try (Lease lease = lease(range)) {
-                        Batches read = lease.batches();
-                        return new Batches(
-                                read.startOffset(),
-                                read.endOffset(),
-                                ByteBuffer.wrap(ByteBufUtil.getBytes(lease.buffer())),
-                                read.fault());
-                    }
-                },
-                loop);
+        return afterDownloads(() -> {
+            try (Lease lease = lease(range)) {
+                Batches read = lease.batches();
+                return new Batches(
+                        read.startOffset(),
+                        read.endOffset(),
+                        ByteBuffer.wrap(ByteBufUtil.getBytes(lease.buffer())),
+                        read.fault());
+            }
+        });
     }
 
     @Override
     public CompletionStage<Outcomes> outcomes(Range range) {
-        return CompletableFuture.supplyAsync(() -> outcomesNow(range), loop);
+        return afterDownloads(() -> outcomesNow(range));
+    }
+
+    /** Repeats a read after each download that it needs. */
+    <T> CompletableFuture<T> afterDownloads(Supplier<T> read) {
+        return NotLocalException.retry(read, loop)
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        Causes.of(failure) instanceof NotLocalException evicted
+                                ? unavailable(evicted.getMessage())
+                                : failure));
     }
 
     @Override
@@ -105,7 +116,7 @@ final class LocalReplicas implements ReplicaLogs {
         List<AbortedTxn> aborted;
         try {
             aborted = view.abortedIn(Math.max(range.from(), view.startOffset()), range.to(), ABORTED_MAX + 1);
-        } catch (StorageFault | StaleViewException | NotLocalException e) {
+        } catch (StorageFault | StaleViewException e) {
             throw unavailable(Texts.reason(e));
         }
         return aborted.size() <= ABORTED_MAX
@@ -131,7 +142,8 @@ final class LocalReplicas implements ReplicaLogs {
     /**
      * Blocks while the disk reads.
      *
-     * @throws Refused if the replica is absent, offline or being truncated, or has evicted the records
+     * @throws Refused if the replica is absent, offline or being truncated
+     * @throws NotLocalException if it has evicted the records
      */
     Lease lease(Range range) {
         LogView view = view(range);
@@ -140,20 +152,19 @@ final class LocalReplicas implements ReplicaLogs {
             ByteBuf buffer = from < Math.min(range.to(), view.endOffset())
                     ? copy(new LogReader(view, Check.COLD, range.bytes()).read(from, range.to()))
                     : Unpooled.EMPTY_BUFFER;
-            return new Lease(new Batches(from, view.endOffset(), buffer.nioBuffer(), null), buffer);
+            return new Lease(
+                    new Batches(from, view.endOffset(), buffer.nioBuffer(), null), buffer, !view.isLocalFrom(from));
         } catch (StorageFault | IOException e) {
             return new Lease(
                     new Batches(from, view.endOffset(), ByteBuffer.allocate(0), Texts.reason(e)),
-                    Unpooled.EMPTY_BUFFER);
+                    Unpooled.EMPTY_BUFFER,
+                    false);
         } catch (StaleViewException e) {
             throw unavailable("the log has changed during the read: " + e.getMessage());
         }
     }
 
     private static ByteBuf copy(LogReader.Result result) throws IOException {
-        if (result instanceof LogReader.Unavailable evicted) {
-            throw unavailable(evicted.cause().getMessage());
-        }
         try (Chunk chunk = result.orThrow()) {
             int size = chunk.sizeInBytes();
             ByteBuf buffer = ByteBufAllocator.DEFAULT.directBuffer(size, size);

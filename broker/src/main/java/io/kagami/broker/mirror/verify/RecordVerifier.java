@@ -163,7 +163,9 @@ public final class RecordVerifier implements AutoCloseable {
         // them.
         Map<Integer, CompletableFuture<Outcomes>> outcomes = new HashMap<>();
         brokers.forEach(broker -> outcomes.put(broker, outcomes(broker, step)));
-        return all(outcomes.values()).thenComposeAsync(known -> readReplicas(step, brokers, outcomes), loop);
+        return all(outcomes.values())
+                .thenCompose(known -> local.afterDownloads(() -> readReplicas(step, brokers, outcomes)))
+                .thenCompose(response -> response);
     }
 
     private static CompletableFuture<Void> all(Collection<? extends CompletableFuture<?>> stages) {
@@ -202,11 +204,7 @@ public final class RecordVerifier implements AutoCloseable {
         Digest digest = brokers.size() > 1 ? own.digest() : null;
         List<CompletableFuture<Replica>> replicas = brokers.stream()
                 .map(broker -> read(
-                        broker,
-                        step.range(),
-                        own.batches(),
-                        digest,
-                        outcomes.get(broker).join()))
+                        broker, step.range(), own, digest, outcomes.get(broker).join()))
                 .toList();
         return all(replicas)
                 .thenComposeAsync(
@@ -217,7 +215,8 @@ public final class RecordVerifier implements AutoCloseable {
                 .whenComplete((response, failure) -> own.close());
     }
 
-    private CompletableFuture<Replica> read(int broker, Range range, Batches own, Digest ownDigest, Outcomes outcomes) {
+    private CompletableFuture<Replica> read(int broker, Range range, Lease lease, Digest ownDigest, Outcomes outcomes) {
+        Batches own = lease.batches();
         if (broker == cluster.nodeId()) {
             return CompletableFuture.completedFuture(new Replica(broker, own, outcomes, null));
         }
@@ -226,7 +225,8 @@ public final class RecordVerifier implements AutoCloseable {
         }
         ReplicaLogs follower = logs(broker);
         return follower.digest(range)
-                .thenCompose(digest -> digest.bytes() > 0 && digest.equals(ownDigest)
+                .thenCompose(digest -> (digest.bytes() > 0 && digest.equals(ownDigest))
+                                || (lease.fromBucket() && digest.equals(Digest.evicted(own.startOffset())))
                         ? CompletableFuture.completedFuture(own)
                         : follower.read(range))
                 .handle((batches, failure) ->

@@ -11,7 +11,12 @@ interface ReplicaLogs {
     record Range(String topic, Uuid topicId, int partition, long from, long to, int bytes) {}
 
     /** Identifies the bytes of one read. Batches carry a CRC32C of their own, so this is a CRC32. */
-    record Digest(long startOffset, int bytes, long crc) {}
+    record Digest(long startOffset, int bytes, long crc) {
+        /** The replica would read the whole range from the bucket. */
+        static Digest evicted(long startOffset) {
+            return new Digest(startOffset, -2, 0);
+        }
+    }
 
     /**
      * @param startOffset the replica's log start offset, if that is above the requested offset; else the requested offset

@@ -106,6 +106,10 @@ final class LogFinder {
         } catch (IOException e) {
             problem = "cannot be read: " + FileReason.of(e);
         }
+        if (disk.exists(path.resolve(FileNames.EVICTED))) {
+            problem =
+                    "has older records that are only in the bucket: recover them with 'kagami bucket recover', or set remote.storage.enable=false on the old cluster and wait for the download";
+        }
         LogEvidence evidence = new LogEvidence(disk, path, clean, recoveryPoint, start);
         String missing = evidence.missing();
         problem = problem == null && missing != null ? missing + ": segments are missing in " + path : problem;
