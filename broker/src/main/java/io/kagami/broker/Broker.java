@@ -1,7 +1,10 @@
 package io.kagami.broker;
 
 import io.kagami.broker.BrokerConfig.Listener;
+import io.kagami.broker.bucket.read.BucketReads;
+import io.kagami.broker.bucket.store.ObjectStores;
 import io.kagami.broker.config.Addresses;
+import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.config.MetricsConfig;
 import io.kagami.broker.config.StatusPageAccess;
 import io.kagami.broker.metadata.RaftCluster;
@@ -69,6 +72,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -250,6 +254,8 @@ public final class Broker implements AutoCloseable {
         partitions = new PartitionTable(
                 logs, loops, options::logOptions, () -> live.now().topicDefaults(), node);
         started.add("partitions", partitions::close);
+        Optional<BucketReads> reads = bucketReads(disks);
+        reads.ifPresent(bucket -> partitions.readEvictedFrom(bucket::log));
         partitions.watch(cluster::applied);
         cluster.prepare((before, after) -> {
             live.adopt(after);
@@ -281,7 +287,8 @@ public final class Broker implements AutoCloseable {
         RequestHandlers handlers = new RequestHandlers(
                 new RequestHandlers.Node(
                         config, live, options, bound, security, server, network, cluster, member, clocks),
-                new RequestHandlers.Storage(fileDisk, logs, partitions, moves, files, diskWatch.watch(), hungDisks),
+                new RequestHandlers.Storage(
+                        fileDisk, logs, partitions, moves, files, diskWatch.watch(), hungDisks, reads),
                 registry,
                 exposition,
                 started);
@@ -304,6 +311,16 @@ public final class Broker implements AutoCloseable {
         health.ready();
         health.missingVoters().ifPresent(LOG::warn);
         LOG.info("ready: {}", describe());
+    }
+
+    private Optional<BucketReads> bucketReads(DiskLoop disks) {
+        Optional<BucketConfig> bucket = config.cluster().broker() ? BucketConfig.of(config) : Optional.empty();
+        return bucket.map(present -> started.add(
+                "bucket reads",
+                BucketReads.of(
+                        started.add("bucket", ObjectStores.open(present)),
+                        live::number,
+                        config.logDirs().stream().map(disks::space).toList())));
     }
 
     private void applyHeapPlan() {

@@ -1,16 +1,17 @@
 package io.kagami.broker.bucket;
 
 import io.kagami.broker.bucket.collect.Upkeep;
+import io.kagami.broker.bucket.read.BucketReads;
 import io.kagami.broker.bucket.round.AccessCalls;
 import io.kagami.broker.bucket.round.BackupStatus;
 import io.kagami.broker.bucket.round.BucketAccess;
 import io.kagami.broker.bucket.round.RoundLoop;
 import io.kagami.broker.bucket.store.ObjectStore;
-import io.kagami.broker.bucket.store.ObjectStores;
 import io.kagami.broker.bucket.upload.UploadCalls;
 import io.kagami.broker.bucket.upload.Uploader;
 import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.network.check.NodeFinding;
 import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.broker.partition.PartitionTable;
@@ -24,6 +25,8 @@ import java.util.function.Supplier;
 /** The backup on one broker. Neither its start nor its shutdown waits for the bucket. Thread-safe. */
 public final class Backup implements AutoCloseable {
     private final Optional<ObjectStore> store;
+    private final Optional<BucketReads> reads;
+    private final Supplier<ClusterImage> images;
     private final Optional<Uploader> uploader;
     private final Optional<Upkeep> upkeep;
     private final RoundLoop rounds;
@@ -31,13 +34,16 @@ public final class Backup implements AutoCloseable {
     /** @param config empty without {@code bucket.url}; such a broker only reports that, and ends a backup that no broker has any more */
     public Backup(
             Optional<BucketConfig> config,
+            Optional<BucketReads> reads,
             Cluster cluster,
             PartitionTable partitions,
             NodeCalls calls,
             MirrorCredentials credentials,
             Supplier<Map<String, String>> topicDefaults,
             InstantSource clock) {
-        store = config.map(ObjectStores::open);
+        store = reads.map(BucketReads::store);
+        this.reads = reads;
+        this.images = cluster::image;
         uploader = store.map(opened -> Uploader.of(partitions, cluster::image, opened, config.orElseThrow()));
         uploader.ifPresent(local -> calls.serve(UploadCalls.class, key -> local));
         BucketAccess access = new BucketAccess(config, store, credentials, partitions::replicas);
@@ -55,6 +61,8 @@ public final class Backup implements AutoCloseable {
     /** Empty if neither this broker nor its cluster has a bucket. */
     public Optional<BackupStatus> status() {
         return rounds.status()
+                .map(status -> status.with(
+                        reads.map(local -> local.findings(images.get())).orElse(List.of())))
                 .map(status -> status.with(upkeep.map(Upkeep::findings).orElse(List.of())));
     }
 
@@ -70,6 +78,7 @@ public final class Backup implements AutoCloseable {
     public void close() {
         rounds.close();
         upkeep.ifPresent(Upkeep::close);
+        reads.ifPresent(BucketReads::close);
         store.ifPresent(ObjectStore::close);
         uploader.ifPresent(Uploader::close);
     }

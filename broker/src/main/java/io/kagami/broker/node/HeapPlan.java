@@ -104,6 +104,11 @@ public final class HeapPlan {
         return Runtime.getRuntime().maxMemory() / 8;
     }
 
+    /** The most direct memory that reads from a bucket take. */
+    public static long downloadBytesMax() {
+        return Math.min(REQUEST_BYTES_MAX, Runtime.getRuntime().maxMemory() / 40);
+    }
+
     /** The limit on stored ACLs, SCRAM users, quotas and configs. They are usually tiny, so no share is set aside for them. */
     public static long settingsBytesMax(long heapBytes) {
         return Math.max(SETTINGS_BYTES_MIN, heapBytes / 8);

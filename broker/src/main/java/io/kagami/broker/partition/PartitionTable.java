@@ -1,9 +1,11 @@
 package io.kagami.broker.partition;
 
 import io.kagami.broker.metadata.core.Brokers;
+import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.ReplicationChange.Failure;
 import io.kagami.broker.metadata.core.ReplicationPolicy;
@@ -17,6 +19,7 @@ import io.kagami.log.LogDirectory.NewLog;
 import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
 import io.kagami.log.PartitionLog;
+import io.kagami.log.RemoteLog;
 import io.kagami.log.SalvageFile;
 import io.kagami.log.StorageFault;
 import java.nio.ByteBuffer;
@@ -70,6 +73,7 @@ public final class PartitionTable implements Partitions {
     private volatile ClusterImage image = ClusterState.EMPTY;
     private volatile Runnable onTruncated = () -> {};
     private volatile Supplier<ClusterImage> applied = () -> ClusterState.EMPTY;
+    private volatile Optional<EvictedCopies> copies = Optional.empty();
     private boolean first = true;
     private boolean closed;
 
@@ -92,7 +96,10 @@ public final class PartitionTable implements Partitions {
         this.topicDefaults = topicDefaults;
         this.holds = new RemovalHolds(this::image, cleaning);
         this.upkeep = new LogUpkeep(byName.values(), holds);
-        this.reopening = new LogReopening(byName, this::image, directory, removal, logOptions, node, this::place);
+        this.reopening = new LogReopening(byName, this::image, directory, removal, logOptions, node, reopened -> {
+            copies.ifPresent(all -> all.attach(reopened.id(), reopened.log()));
+            place(reopened);
+        });
     }
 
     @Override
@@ -175,6 +182,7 @@ public final class PartitionTable implements Partitions {
         }
         if (!gone.isEmpty()) {
             gone.forEach((name, partition) -> {
+                copies.ifPresent(all -> all.onRemoved(partition.id()));
                 byName.remove(name);
                 byId.remove(new Key(partition.topicId(), partition.partition()));
             });
@@ -306,6 +314,7 @@ public final class PartitionTable implements Partitions {
                         new PartitionQueue(loops.assign(directory.rootOf(new LogName(topic.name(), number))));
                 work.add(loop.submit(() -> {
                     LocalPartition created = open(topic, number, loop, parsed, starting);
+                    copies.ifPresent(all -> all.follow(created, assignment));
                     created.follow(topic, minIsr, rules);
                     place(created);
                     made.put(new LogName(topic.name(), number), created);
@@ -320,6 +329,7 @@ public final class PartitionTable implements Partitions {
                     || topic.role().isHandingOver() != old.role().isHandingOver()
                     || !Objects.equals(topic.mirror(), old.mirror())) {
                 work.add(onLoop(existing, () -> {
+                    copies.ifPresent(all -> all.follow(existing, assignment));
                     existing.follow(topic, minIsr, rules);
                     if (reconfigured) {
                         existing.upkeep(log -> log.reconfigure(parsed.log()));
@@ -387,6 +397,16 @@ public final class PartitionTable implements Partitions {
         onTruncated = listener;
     }
 
+    /** Must precede the first {@link #follow}. */
+    public void readEvictedFrom(BiFunction<PartitionId, Supplier<BucketHead>, RemoteLog> bucket) {
+        copies = Optional.of(new EvictedCopies(node.id(), this::image, bucket));
+    }
+
+    @Override
+    public RemoteLog remoteLog(PartitionId partition, BucketHead head) {
+        return copies.map(all -> all.of(partition, head)).orElseGet(() -> Partitions.super.remoteLog(partition, head));
+    }
+
     /** Sets the source of the newest metadata, which {@link #follow} may not have reached. */
     public void watch(Supplier<ClusterImage> newest) {
         applied = newest;
@@ -423,6 +443,7 @@ public final class PartitionTable implements Partitions {
     public Optional<Movable> movable(LogName name) {
         return Optional.ofNullable(byName.get(name))
                 .map(each -> new Movable(each.mode() != Mode.OFFLINE, each.owner(), log -> {
+                    copies.ifPresent(all -> all.attach(each.id(), log));
                     each.moved(log);
                     place(each);
                 }));

@@ -1,8 +1,12 @@
 package io.kagami.broker.partition;
 
+import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.core.FullDisks;
+import io.kagami.log.NotLocalException;
+import io.kagami.log.RemoteLog;
 import io.kagami.log.SalvageFile;
 import java.nio.ByteBuffer;
 import java.util.Collection;
@@ -54,6 +58,11 @@ public interface Partitions {
 
     /** As {@link io.kagami.log.LogDirectory#keep}: waits for the disk. */
     SalvageFile keep(Partition partition, long from, long to, String suffix, ByteBuffer bytes);
+
+    /** The chunks of any head, which need not agree with a local log. */
+    default RemoteLog remoteLog(PartitionId partition, BucketHead head) {
+        throw NotLocalException.unavailable("this node has no bucket.url", null);
+    }
 
     /** The full disks of the cluster, as far as this broker knows them. */
     default FullDisks fullDisks() {

@@ -11,6 +11,7 @@ import io.kagami.broker.admin.QuorumHandler;
 import io.kagami.broker.admin.StreamsTopics;
 import io.kagami.broker.bucket.Backup;
 import io.kagami.broker.bucket.collect.Upkeep;
+import io.kagami.broker.bucket.read.BucketReads;
 import io.kagami.broker.bucket.round.OnlyCopy;
 import io.kagami.broker.config.BrokerKey;
 import io.kagami.broker.config.BucketConfig;
@@ -116,7 +117,8 @@ public final class RequestHandlers {
             MoveLoops moves,
             NodeFiles files,
             DiskWatch watch,
-            HungDisks hungDisks) {}
+            HungDisks hungDisks,
+            Optional<BucketReads> reads) {}
 
     /** The parts behind the handlers. The caller starts the scrub's schedule. */
     public record Services(
@@ -391,6 +393,7 @@ public final class RequestHandlers {
                 "backup",
                 new Backup(
                         bucket,
+                        storage.reads(),
                         cluster,
                         partitions,
                         calls,
@@ -400,6 +403,7 @@ public final class RequestHandlers {
         if (config.cluster().broker()) {
             findings.add(backup::findings);
             exposition.addBackup(backup);
+            storage.reads().ifPresent(exposition::addBucketReads);
         }
         return backup;
     }

@@ -33,7 +33,12 @@ public final class SliceRecords implements BaseRecords {
      * @param onRelease called once; must not throw
      */
     public SliceRecords(FileChannel file, long position, int sizeInBytes, Runnable onRelease) {
-        this(file, null, position, sizeInBytes, onRelease);
+        this(
+                file,
+                file instanceof MemoryChannel bytes ? bytes.range(position, sizeInBytes) : null,
+                position,
+                sizeInBytes,
+                onRelease);
     }
 
     /** The remaining bytes, which must stay unchanged until {@code onRelease} is called. */
@@ -74,7 +79,7 @@ public final class SliceRecords implements BaseRecords {
         };
     }
 
-    /** Null if the records are in memory. */
+    /** Null for leased memory. */
     public FileChannel file() {
         return file;
     }

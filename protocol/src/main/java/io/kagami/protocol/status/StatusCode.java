@@ -655,6 +655,7 @@ public enum StatusCode {
     BUCKET_THROTTLED("the bucket throttles requests: {reason}", Remedy.REDUCE_BUCKET_LOAD),
     BUCKET_UNAVAILABLE("the bucket is unavailable: {reason}", Remedy.CHECK_BUCKET),
     BUCKET_MISCONFIGURED("the bucket cannot be used as it is configured: {reason}", Remedy.CORRECT_BUCKET),
+    BUCKET_READS_FAIL("the readers of {partition} wait for records in the bucket: {reason}", Remedy.CHECK_BUCKET),
     BUCKET_OBJECT_MISSING("the bucket lacks the object {key}"),
     BUCKET_OBJECT_DAMAGED("an object in the bucket is damaged: {reason}"),
     BUCKET_OBJECT_UNSUPPORTED("a later release has written the object {key}", Remedy.UPGRADE_NODE),

@@ -59,6 +59,6 @@ final class Samples {
     }
 
     private static String type(String name) {
-        return "# TYPE " + name + " gauge\n";
+        return "# TYPE " + name + (name.endsWith("_total") ? " counter\n" : " gauge\n");
     }
 }

@@ -2,6 +2,7 @@ package io.kagami.broker.monitoring.metrics;
 
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.bucket.Backup;
+import io.kagami.broker.bucket.read.BucketReads;
 import io.kagami.broker.bucket.round.BackupStatus;
 import io.kagami.broker.config.MetricsConfig;
 import io.kagami.broker.group.GroupCoordinator;
@@ -102,6 +103,16 @@ public final class Scrape implements AutoCloseable {
                             .distinct()
                             .forEach(code -> samples.add("kagami_backup_problem", 1, "code", code));
                 }));
+    }
+
+    public void addBucketReads(BucketReads reads) {
+        collectors.add(samples -> {
+            BucketReads.Statistics now = reads.statistics();
+            samples.add("kagami_bucket_read_bytes_total", (double) now.downloadedBytes());
+            samples.add("kagami_bucket_read_failures_total", (double) now.failures());
+            samples.add("kagami_bucket_reads_queued", now.queued());
+            samples.add("kagami_bucket_cache_bytes", (double) now.cacheBytes());
+        });
     }
 
     public void addUserImports(Cluster cluster, InstantSource clock) {
