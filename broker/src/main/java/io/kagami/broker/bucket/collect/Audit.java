@@ -3,6 +3,7 @@ package io.kagami.broker.bucket.collect;
 import io.kagami.broker.bucket.collect.References.Fault;
 import io.kagami.broker.bucket.collect.References.Use;
 import io.kagami.broker.bucket.format.ChunkPages;
+import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.bucket.upload.UploadCalls;
@@ -73,7 +74,7 @@ final class Audit implements BackupScrub, ObjectCheck.Listener {
 
     @Override
     public void onFault(Fault fault) throws BucketException {
-        ObjectCheck.confirmLoss(store, fault.cause());
+        new Points(store).confirmLoss(state.get().prefix(), fault.cause());
         history.onFound(fault);
         if (lost.add(fault)) {
             LOG.warn(

@@ -6,7 +6,6 @@ import io.kagami.broker.bucket.format.BucketReader;
 import io.kagami.broker.bucket.format.ChunkPages;
 import io.kagami.broker.bucket.format.ObjectBuilder;
 import io.kagami.broker.bucket.format.Point;
-import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.metadata.core.BucketHead;
@@ -26,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
@@ -54,24 +52,6 @@ final class ObjectCheck {
             first.set(References.requireLoss(e));
         }
         return Optional.ofNullable(first.get());
-    }
-
-    /** Throws unless one object is at fault. In a directory that is not mounted, all objects seem missing, and so do the points. */
-    static void confirmLoss(ObjectStore store, BucketException failure) throws BucketException {
-        Optional<ObjectKey> key =
-                ObjectKey.parse(References.requireLoss(failure).key());
-        if (key.isEmpty() || failure.kind() != BucketException.Kind.MISSING) {
-            return;
-        }
-        AtomicBoolean hasPoints = new AtomicBoolean();
-        store.list(PointKey.directory(key.get().prefix()), "", entry -> {
-            hasPoints.set(true);
-            return false;
-        });
-        if (!hasPoints.get()) {
-            throw new BucketException(
-                    BucketException.Kind.UNAVAILABLE, "", "this node sees none of the cluster's points");
-        }
     }
 
     /** Returns the number of objects that it has listed. */

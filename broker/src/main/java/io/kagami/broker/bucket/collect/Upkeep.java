@@ -100,7 +100,8 @@ public final class Upkeep implements AutoCloseable {
         this.cluster = cluster;
         this.history = new HistoryDamage(store, this::state, cluster, config);
         this.audit = new Audit(store, this::state, cluster, calls, config, history);
-        this.repairReader = new RepairReader(store);
+        this.repairReader =
+                new RepairReader(store, () -> cluster.image().bucket().prefix());
         long periodMs = Math.min(REQUEST_MS_MAX, config.intervalMs());
         requests.scheduleWithFixedDelay(this::requestUploads, periodMs, periodMs, TimeUnit.MILLISECONDS);
     }

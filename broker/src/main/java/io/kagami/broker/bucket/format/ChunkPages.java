@@ -87,6 +87,7 @@ public final class ChunkPages {
                 all.endOffset(),
                 all.sizeInBytes(),
                 chunks.stream().mapToLong(ChunkRef::maxTimestampMs).max().orElse(-1),
-                chunks.stream().mapToLong(ChunkRef::abortedFrom).min().orElse(ChunkRef.NO_ABORTS));
+                chunks.stream().mapToLong(ChunkRef::abortedFrom).min().orElse(ChunkRef.NO_ABORTS),
+                all.inherited(prefix));
     }
 }

@@ -2,6 +2,7 @@ package io.kagami.broker.bucket.format;
 
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
+import io.kagami.broker.metadata.core.ChunkDigest;
 import io.kagami.broker.metadata.core.ChunkRef;
 import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.broker.metadata.core.ObjectRef;
@@ -95,6 +96,7 @@ public final class ObjectBuilder {
                 only.startOffset(),
                 only.endOffset(),
                 only.maxTimestampMs(),
-                summary.abortedFrom());
+                summary.abortedFrom(),
+                ChunkDigest.of(only.startOffset(), only.endOffset(), parts));
     }
 }

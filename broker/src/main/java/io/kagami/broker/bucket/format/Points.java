@@ -12,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -115,6 +116,32 @@ public record Points(ObjectStore store) {
             }
             throw failure;
         }
+    }
+
+    /**
+     * Throws unless one object is at fault. In an emptied bucket or a directory that is not mounted, all objects seem missing, and so do the points.
+     *
+     * @param prefix the cluster's, which an inherited object does not have
+     */
+    public void confirmLoss(String prefix, BucketException failure) throws BucketException {
+        if (!failure.isLoss()) {
+            throw failure;
+        }
+        if (failure.kind() == BucketException.Kind.MISSING
+                && !hasAny(PointKey.directory(prefix))
+                && !hasAny(PINS + "/" + inheritedPinName(prefix) + "/")) {
+            throw new BucketException(
+                    BucketException.Kind.UNAVAILABLE, "", "this node sees none of the cluster's points");
+        }
+    }
+
+    private boolean hasAny(String directory) throws BucketException {
+        AtomicBoolean found = new AtomicBoolean();
+        store.list(directory, "", entry -> {
+            found.set(true);
+            return false;
+        });
+        return found.get();
     }
 
     public List<Pin> pins() throws BucketException {

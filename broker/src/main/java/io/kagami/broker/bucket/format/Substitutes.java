@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 
 /**
  * Reads the offsets that a point has lost from the cluster's other points. A newer one has them if they were uploaded again, and an older one
@@ -24,7 +25,9 @@ public final class Substitutes {
 
     private final Points points;
     private final BucketReader reader;
-    private final Point point;
+    private final String prefix;
+    private final long ownRound;
+    private final Function<PartitionId, BucketHead> own;
     private final Map<PointKey, Map<PartitionId, BucketHead>> cache = new LinkedHashMap<>(CACHED_POINTS, 0.75f, true);
     private final Set<PointKey> donors = new LinkedHashSet<>();
     private List<PointKey> history;
@@ -32,9 +35,30 @@ public final class Substitutes {
     private record Candidate(PointKey key, BucketHead head) {}
 
     public Substitutes(Points points, BucketReader reader, Point point) {
+        this(points, reader, point.key().prefix(), point.key().round(), point::head);
+    }
+
+    private Substitutes(
+            Points points, BucketReader reader, String prefix, long ownRound, Function<PartitionId, BucketHead> own) {
         this.points = points;
         this.reader = reader;
-        this.point = point;
+        this.prefix = prefix;
+        this.ownRound = ownRound;
+        this.own = own;
+    }
+
+    /** The heads that may have what a current one has lost, from the cluster that wrote the object. Each may be of another generation. */
+    public static List<BucketHead> of(
+            Points points, BucketReader reader, PartitionId partition, BucketHead head, BucketReader.Loss loss)
+            throws BucketException {
+        Optional<ObjectKey> key = ObjectKey.parse(loss.cause().key());
+        return key.isEmpty()
+                ? List.of()
+                : new Substitutes(points, reader, key.get().prefix(), key.get().round(), any -> head)
+                        .candidates(partition, loss).stream()
+                                .map(Candidate::head)
+                                .distinct()
+                                .toList();
     }
 
     /** Uses only these points. */
@@ -59,7 +83,7 @@ public final class Substitutes {
         for (Candidate candidate : candidates(partition, loss)) {
             BucketHead other = candidate.head;
             long to = Math.min(loss.endOffset(), other.endOffset());
-            if (reached.get() < to && other.substitutes(point.head(partition), reached.get(), to)) {
+            if (reached.get() < to && other.substitutes(own.apply(partition), reached.get(), to)) {
                 try {
                     reader.read(partition, other, reached.get(), to, (piece, batches) -> {
                         sink.accept(piece, batches);
@@ -79,13 +103,11 @@ public final class Substitutes {
     private synchronized List<Candidate> candidates(PartitionId partition, BucketReader.Loss loss)
             throws BucketException {
         if (history == null) {
-            history = points.available(point.key().prefix());
+            history = points.available(prefix);
         }
         List<Candidate> heads = new ArrayList<>();
         newest(partition, loss).ifPresent(heads::add);
-        long round = ObjectKey.parse(loss.cause().key())
-                .map(ObjectKey::round)
-                .orElse(point.key().round());
+        long round = ObjectKey.parse(loss.cause().key()).map(ObjectKey::round).orElse(ownRound);
         List<PointKey> before =
                 history.stream().filter(key -> key.round() <= round).toList();
         // The point of the object's own round may need it already.
@@ -98,14 +120,14 @@ public final class Substitutes {
     /** A head that has ceased to have the range never has it again, which allows a binary search. */
     private Optional<Candidate> newest(PartitionId partition, BucketReader.Loss loss) throws BucketException {
         List<PointKey> left = new ArrayList<>(history);
-        left.removeIf(key -> key.round() <= point.key().round());
+        left.removeIf(key -> key.round() <= ownRound);
         Candidate found = null;
         for (int at = left.size() - 1; !left.isEmpty(); at = left.size() / 2) {
             Map<PartitionId, BucketHead> heads = heads(left.get(at));
             BucketHead head = heads.get(partition);
             if (heads.isEmpty()) {
                 left.remove(at);
-            } else if (head != null && head.substitutes(point.head(partition), loss.startOffset(), loss.endOffset())) {
+            } else if (head != null && head.substitutes(own.apply(partition), loss.startOffset(), loss.endOffset())) {
                 found = new Candidate(left.get(at), head);
                 left = left.subList(at + 1, left.size());
             } else {

@@ -8,12 +8,13 @@ import java.util.List;
  *
  * @param abortedFrom the lowest first offset of the transactions whose abort markers the object has
  */
-public record ChunkRef(ObjectRef object, long startOffset, long endOffset, long maxTimestampMs, long abortedFrom) {
+public record ChunkRef(
+        ObjectRef object, long startOffset, long endOffset, long maxTimestampMs, long abortedFrom, ChunkDigest digest) {
     public static final long NO_ABORTS = Long.MAX_VALUE;
 
-    /** A run whose aborts are of no interest. */
+    /** A run whose aborts and digest are of no interest. */
     public ChunkRef(ObjectRef object, long startOffset, long endOffset, long maxTimestampMs) {
-        this(object, startOffset, endOffset, maxTimestampMs, NO_ABORTS);
+        this(object, startOffset, endOffset, maxTimestampMs, NO_ABORTS, ChunkDigest.NONE);
     }
 
     /** The parts of these chunks that lie in the range. */
@@ -24,7 +25,8 @@ public record ChunkRef(ObjectRef object, long startOffset, long endOffset, long 
                         Math.max(from, chunk.startOffset),
                         Math.min(to, chunk.endOffset),
                         chunk.maxTimestampMs,
-                        chunk.abortedFrom))
+                        chunk.abortedFrom,
+                        chunk.digest))
                 .filter(chunk -> chunk.startOffset < chunk.endOffset)
                 .toList();
     }
@@ -32,9 +34,10 @@ public record ChunkRef(ObjectRef object, long startOffset, long endOffset, long 
     public void write(ByteWriter out) {
         object.write(out);
         out.int64(startOffset).int64(endOffset).int64(maxTimestampMs).int64(abortedFrom);
+        digest.write(out);
     }
 
     public static ChunkRef read(ByteReader in) {
-        return new ChunkRef(ObjectRef.read(in), in.int64(), in.int64(), in.int64(), in.int64());
+        return new ChunkRef(ObjectRef.read(in), in.int64(), in.int64(), in.int64(), in.int64(), ChunkDigest.read(in));
     }
 }

@@ -2,6 +2,7 @@ package io.kagami.broker.mirror.ledger;
 
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.network.check.NodeCheck;
@@ -46,28 +47,42 @@ public final class KnownDamage {
 
     /** Requires format 8. */
     public CompletionStage<Void> record(Repairs.Damage lost) {
+        return ledger.addLoss(
+                entry(lost, 0, "the stored batches were damaged and no intact copy was found; consumers skip them"),
+                lost.range().state() == DamagedRange.State.COPIED);
+    }
+
+    /** Records the loss of offloaded batches once for each object, and completes with whether it is acknowledged. */
+    public CompletionStage<Boolean> propose(Repairs.Damage lost, ObjectKey object) {
+        return ledger.proposeLoss(
+                entry(
+                        lost,
+                        object.round(),
+                        "the bucket has lost the object " + object.path()
+                                + " and no other copy was found; consumers wait until it is restored, and skip these offsets if this entry is acknowledged first"));
+    }
+
+    private LedgerEntry entry(Repairs.Damage lost, long mark, String summary) {
         ClusterImage image = cluster.image();
         DamagedRange range = lost.range();
-        String action = "the stored batches were damaged and no intact copy was found; consumers skip them"
+        String action = summary
                 + (range.affectedOffset() < range.startOffset()
                         ? "; the damage begins at offset " + range.startOffset()
                                 + ", and transactions that may have ended in it count as aborted"
                         : "");
-        return ledger.addLoss(
-                new LedgerEntry(
-                        clock.millis(),
-                        image.topic(lost.topicId()).map(TopicImage::mirror).orElse(""),
-                        lost.topic(),
-                        lost.topicId(),
-                        lost.partition(),
-                        LedgerEntry.Kind.DAMAGED,
-                        range.extent().startOffset(),
-                        range.extent().lastOffset(),
-                        0,
-                        -1,
-                        action,
-                        null),
-                range.state() == DamagedRange.State.COPIED);
+        return new LedgerEntry(
+                clock.millis(),
+                image.topic(lost.topicId()).map(TopicImage::mirror).orElse(""),
+                lost.topic(),
+                lost.topicId(),
+                lost.partition(),
+                LedgerEntry.Kind.DAMAGED,
+                range.extent().startOffset(),
+                range.extent().lastOffset(),
+                mark,
+                -1,
+                action,
+                null);
     }
 
     /** The unacknowledged losses, or a warning that the ledger cannot be read. */

@@ -53,6 +53,9 @@ public interface LedgerCalls {
      */
     CompletionStage<Void> addLoss(LedgerEntry loss, boolean copied);
 
+    /** Takes a {@code DAMAGED} entry unless it is known, and completes with whether it is acknowledged. */
+    CompletionStage<Boolean> proposeLoss(LedgerEntry loss);
+
     /** The unacknowledged {@code DAMAGED} entries. */
     CompletionStage<List<LedgerEntry>> openLosses();
 

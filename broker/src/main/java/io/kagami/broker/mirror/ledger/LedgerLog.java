@@ -430,6 +430,14 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
     }
 
     @Override
+    public CompletionStage<Boolean> proposeLoss(LedgerEntry loss) {
+        return shards.get(0).submit(adds -> {
+            adds.add(LedgerJson.identity(loss), LedgerJson.write(loss), loss);
+            return adds.index.isAcknowledged(loss);
+        });
+    }
+
+    @Override
     public CompletionStage<List<LedgerEntry>> openLosses() {
         return loaded().thenApply(shard -> shard.contents().losses.all());
     }

@@ -306,6 +306,10 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
         return write(ledger -> ledger.addLoss(loss, copied));
     }
 
+    CompletionStage<Boolean> proposeLoss(LedgerEntry loss) {
+        return write(ledger -> ledger.proposeLoss(loss));
+    }
+
     CompletionStage<List<LedgerEntry>> openLosses(Wait wait) {
         return await(wait, readIndex(LedgerCalls::openLosses));
     }

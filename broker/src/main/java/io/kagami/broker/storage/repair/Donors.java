@@ -35,7 +35,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The other copies of this broker's replicas, during one round of repairs. A copy that has timed out is not asked again. Used on the repair thread. */
+/** The other copies of this broker's replicas, during one round of repairs. A copy that has timed out is not asked again. Not thread-safe. */
 final class Donors {
     private static final long TIMEOUT_MS = 10_000;
     private static final long ELECTION_PAUSE_MS = 100;

@@ -3,6 +3,7 @@ package io.kagami.broker.storage.repair;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.ReplicationChange.IsrChange;
 import io.kagami.broker.metadata.core.ReplicationChange.IsrsChanged;
@@ -18,6 +19,8 @@ import io.kagami.log.PartitionLog;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
 import io.kagami.log.clean.Pace;
+import io.kagami.log.repair.Donor;
+import io.kagami.log.segment.Damage;
 import io.kagami.mirror.runtime.Inspections;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.platform.Platform;
@@ -67,6 +70,7 @@ public final class RepairLoop implements Repairs, AutoCloseable {
     private final Map<LogIntegrity, Episode> episodes = new ConcurrentHashMap<>();
     private volatile Totals totals = new Totals(0, 0, 0);
     private volatile Function<Damage, CompletionStage<?>> ledger;
+    private volatile Optional<OffloadRepair> offloaded = Optional.empty();
     private volatile boolean attempting;
     private volatile boolean closed;
 
@@ -134,7 +138,22 @@ public final class RepairLoop implements Repairs, AutoCloseable {
             ranges.addAll(each.replica().view().damage());
             ranges.forEach(range -> all.add(describe(each.replica(), range, episode == null ? "" : episode.obstacle)));
         }
+        offloaded.ifPresent(repair -> all.addAll(repair.damage()));
         return all;
+    }
+
+    @Override
+    public void include(OffloadRepair repair, OffloadRepair.Ledger losses) {
+        offloaded = Optional.of(repair);
+        repair.start(this::otherCopies, losses);
+    }
+
+    private List<Donor> otherCopies(String topic, PartitionId id) throws Donor.Unavailable {
+        if (partitions.replica(topic, id.partition()).orElse(null) instanceof Replica replica
+                && replica.id().equals(id)) {
+            return new Donors(cluster, calls, sources, states, Optional.empty()).of(replica);
+        }
+        throw new Donor.Unavailable("this node no longer has the replica");
     }
 
     private static Damage describe(Replica replica, DamagedRange range, String obstacle) {

@@ -36,6 +36,9 @@ public interface Repairs {
 
     Totals totals();
 
+    /** Starts that repair with this broker's donors, and reports its damage too. */
+    void include(OffloadRepair repair, OffloadRepair.Ledger losses);
+
     /** The ledger is called for each lost range until its stage succeeds. Other replicas may report the same range. */
     void recordLossesIn(Function<Damage, CompletionStage<?>> ledger);
 }

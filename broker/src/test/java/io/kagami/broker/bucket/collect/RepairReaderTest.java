@@ -14,7 +14,7 @@ class RepairReaderTest {
     private final StoredHistory history = new StoredHistory(store, "a");
 
     private Donor.Chunk read(long offset) {
-        try (RepairReader reader = new RepairReader(store)) {
+        try (RepairReader reader = new RepairReader(store, () -> "a")) {
             return reader.read(StoredHistory.PARTITION, history.head, offset).join();
         }
     }

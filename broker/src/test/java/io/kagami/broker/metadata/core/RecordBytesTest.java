@@ -253,8 +253,8 @@ class RecordBytesTest {
         add(new BucketRecord.TargetSet(1, new BucketState.Target("u", "p", 2, List.of(NOTICE))));
         ObjectRef object = new ObjectRef(new ObjectKey("p", 2, 3), 4, 5);
         ChunkList chunks = new ChunkList(
-                List.of(new ChunkList.Page(List.of(object.key()), 6, 7, 8, 9, 5)),
-                List.of(new ChunkRef(object, 7, 8, 9, 5)));
+                List.of(new ChunkList.Page(List.of(object.key()), 6, 7, 8, 9, 5, OffsetRanges.NONE)),
+                List.of(new ChunkRef(object, 7, 8, 9, 5, new ChunkDigest(1, 2, 3))));
         BucketHead.Facts facts = new BucketHead.Facts(
                 1, 2, 3, new LastBatch(4, 5, 6), OffsetRanges.of(7, 8), new BucketHead.Surplus(9, 10));
         add(new BucketRecord.HeadsCommitted(
