@@ -20,7 +20,6 @@ import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.repair.Donor;
-import io.kagami.log.segment.Damage;
 import io.kagami.mirror.runtime.Inspections;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.platform.Platform;
