@@ -71,7 +71,12 @@ class InspectionCommandsTest {
     void theFullestBrokerDecidesWhetherACopyFits(
             long gibibytes, int replicationFactor, boolean upperBound, Severity severity) {
         DiskForecast disk = new DiskForecast(
-                gibibytes * GIB, replicationFactor, Map.of(1, 100 * GIB, 2, 10 * GIB, 3, 100 * GIB), upperBound);
+                1000 * GIB,
+                500 * GIB,
+                gibibytes * GIB,
+                replicationFactor,
+                Map.of(1, 100 * GIB, 2, 10 * GIB, 3, 100 * GIB),
+                upperBound);
 
         assertThat(disk.findings())
                 .extracting(MirrorFinding::severity)

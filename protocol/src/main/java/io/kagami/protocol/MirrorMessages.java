@@ -699,7 +699,10 @@ public final class MirrorMessages {
         }
     }
 
-    /** @param sourceClusterId null if the source did not respond */
+    /**
+     * @param sourceClusterId null if the source did not respond
+     * @param hasBucket whether the destination copies all topics to a bucket
+     */
     public record PlanClusterMirrorResponse(
             short errorCode,
             @Nullable String errorMessage,
@@ -708,15 +711,43 @@ public final class MirrorMessages {
             int replicationFactor,
             String startPosition,
             List<PlannedTopic> topics,
-            List<MirrorFinding> findings)
-            implements ResponseBody {}
+            List<MirrorFinding> findings,
+            @Tag(0) boolean hasBucket)
+            implements ResponseBody {
+        public PlanClusterMirrorResponse(
+                short errorCode,
+                String errorMessage,
+                String sourceClusterId,
+                int sourceBrokers,
+                int replicationFactor,
+                String startPosition,
+                List<PlannedTopic> topics,
+                List<MirrorFinding> findings) {
+            this(
+                    errorCode,
+                    errorMessage,
+                    sourceClusterId,
+                    sourceBrokers,
+                    replicationFactor,
+                    startPosition,
+                    topics,
+                    findings,
+                    false);
+        }
+    }
 
     /**
      * @param action CREATE, ADOPT (an existing topic), MIRRORED (already), EXCLUDED or REFUSED
      * @param bytes of one replica on the source; -1 if unknown, or if the topic would not be created
      * @param detail the rule that selects or excludes the topic
+     * @param localBytes the part of the bytes that its local retention would keep on disk, or -1 if unknown; null unless it would be created and offload
      */
-    public record PlannedTopic(String topic, String action, int partitions, long bytes, String detail) {}
+    public record PlannedTopic(
+            String topic, String action, int partitions, long bytes, String detail, @Tag(0) Long localBytes) {
+        public PlannedTopic(String topic, String action, int partitions, long bytes, String detail) {
+            this(topic, action, partitions, bytes, detail, null);
+        }
+    }
 
     /**
      * @param lagMs the largest of the checked partitions, or -1 if one is unknown

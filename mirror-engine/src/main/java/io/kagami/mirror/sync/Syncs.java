@@ -442,7 +442,10 @@ public final class Syncs {
     }
 
     public List<MirrorSync> report() {
-        SyncNotes configNotes = new SyncNotes(List.of(), configs.last().notes(), List.of());
+        SyncNotes configNotes = new SyncNotes(
+                List.of(),
+                configs.last().notes(),
+                configSync.warnings(mirror.cluster().topicsOf(mirror.name())));
         return List.of(
                 groupsReport(activeTopics().stream().map(LocalTopic::name).toList()),
                 configs.report(configNotes),
@@ -459,7 +462,7 @@ public final class Syncs {
         access.addAll(acls.credentialDifferences());
         return List.of(
                 groupsReport(active),
-                configs.report(new SyncNotes(List.of(), configSync.notes(topics), List.of())),
+                configs.report(new SyncNotes(List.of(), configSync.notes(topics), configSync.warnings(topics))),
                 acls.timer().report(new SyncNotes(List.of(), access, List.of())));
     }
 

@@ -273,6 +273,7 @@ public enum StatusCode {
             "after a consistent failover, applications compute their output again; append these records only if they are input"),
     TAIL_COMPACTED("the topic is compacted, so an appended record replaces any newer value of its key"),
     LEDGER_UNREADABLE("the loss ledger cannot be read, so its entries may be missing here: {reason}"),
+    NOT_OFFLOADING("topics.offload matches {topics}, which cannot offload: {reason}"),
     OVERRIDE_REFUSED("topic {topic}: override {config}={value} was not synced: {reason}"),
     TOPICS_EXCLUDED(
             "paused because topics.exclude matches: {topics}; these topics stay read-only until they are stopped"),

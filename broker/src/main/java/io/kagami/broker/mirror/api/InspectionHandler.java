@@ -104,7 +104,9 @@ public final class InspectionHandler {
         TopicRequest start =
                 new TopicRequest(request.start().topics(), request.start().exclude(), permits);
         if (request.configs().isEmpty()) {
-            return coordinators.atCoordinator(mirror, coordinator -> coordinator.plan(start));
+            return coordinators
+                    .atCoordinator(mirror, coordinator -> coordinator.plan(start))
+                    .thenApply(plan -> completed(plan, List.of()));
         }
         ClusterRules.checkNewMirror(cluster.image(), mirror).ifPresent(refusal -> {
             throw new Refused(refusal.errorCode(), refusal.message());
@@ -114,10 +116,10 @@ public final class InspectionHandler {
                         CompletableFuture.completedFuture(admission.admit(mirror, Map.of(), request.configs(), true)))
                 .thenCompose(admitted -> inspections
                         .plan(mirror, admitted.config(), start)
-                        .thenApply(plan -> withWarnings(plan, admitted.warnings())));
+                        .thenApply(plan -> completed(plan, admitted.warnings())));
     }
 
-    private static PlanClusterMirrorResponse withWarnings(PlanClusterMirrorResponse plan, List<String> warnings) {
+    private PlanClusterMirrorResponse completed(PlanClusterMirrorResponse plan, List<String> warnings) {
         List<MirrorFinding> findings = new ArrayList<>(plan.findings());
         warnings.forEach(warning ->
                 findings.add(FindingKind.MIRROR_CONFIG.of(Severity.WARNING, StatusCode.MIRROR_CONFIG.of(warning))));
@@ -129,7 +131,8 @@ public final class InspectionHandler {
                 plan.replicationFactor(),
                 plan.startPosition(),
                 plan.topics(),
-                findings);
+                findings,
+                cluster.image().bucket().isActive());
     }
 
     CompletionStage<CheckClusterMirrorResponse> check(MirrorTopicsRequest request) {

@@ -4,6 +4,8 @@ import io.kagami.cli.view.Numbers;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.PlannedTopic;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.client.admin.LogCalls;
 import io.kagami.protocol.client.admin.Result;
@@ -11,17 +13,49 @@ import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.StatusCode;
 import java.util.HashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.ToLongFunction;
 
 /**
  * Compares what a start would copy with the destination's free disk space.
  *
  * @param bytes of one replica of the new topics, or -1 if unknown
+ * @param localBytes the part that would stay on disk, or -1
+ * @param requiredBytes the part that must fit, because its topics do not offload, or -1
  * @param freeBytes by broker; empty if unknown
  * @param upperBound whether the start position leaves out part of the bytes
  */
-public record DiskForecast(long bytes, int replicationFactor, Map<Integer, Long> freeBytes, boolean upperBound) {
+public record DiskForecast(
+        long bytes,
+        long localBytes,
+        long requiredBytes,
+        int replicationFactor,
+        Map<Integer, Long> freeBytes,
+        boolean upperBound) {
+    static DiskForecast of(PlanClusterMirrorResponse plan, Map<Integer, Long> freeBytes) {
+        return new DiskForecast(
+                sum(plan, PlannedTopic::bytes),
+                sum(plan, DiskForecast::onDisk),
+                sum(plan, topic -> topic.localBytes() == null ? topic.bytes() : 0),
+                plan.replicationFactor(),
+                freeBytes,
+                !plan.startPosition().equals("earliest"));
+    }
+
+    static long onDisk(PlannedTopic topic) {
+        return topic.localBytes() == null ? topic.bytes() : topic.localBytes();
+    }
+
+    private static long sum(PlanClusterMirrorResponse plan, ToLongFunction<PlannedTopic> size) {
+        LongSummaryStatistics sizes = plan.topics().stream()
+                .filter(topic -> topic.action().equals("CREATE"))
+                .mapToLong(size)
+                .summaryStatistics();
+        return plan.sourceClusterId() == null || sizes.getMin() < 0 ? -1 : sizes.getSum();
+    }
+
     /** Asks each destination broker; why one is missing is added to {@code findings}. */
     static Map<Integer, Long> freeBytes(Wire wire, List<MirrorFinding> findings) {
         Map<Integer, Long> free = new TreeMap<>();
@@ -46,11 +80,15 @@ public record DiskForecast(long bytes, int replicationFactor, Map<Integer, Long>
         return free;
     }
 
-    /** Assumes that the replicas are spread evenly. */
     long bytesPerBroker() {
-        return bytes < 0 || freeBytes.isEmpty()
+        return perBroker(localBytes);
+    }
+
+    /** Assumes that the replicas are spread evenly. */
+    private long perBroker(long size) {
+        return size < 0 || freeBytes.isEmpty()
                 ? -1
-                : bytes * Math.min(replicationFactor, freeBytes.size()) / freeBytes.size();
+                : size * Math.min(replicationFactor, freeBytes.size()) / freeBytes.size();
     }
 
     long leastFreeBytes() {
@@ -58,18 +96,22 @@ public record DiskForecast(long bytes, int replicationFactor, Map<Integer, Long>
     }
 
     public List<MirrorFinding> findings() {
-        String estimate = (upperBound ? "up to " : "about ") + Numbers.bytes(bytesPerBroker());
+        String estimate = (upperBound ? "up to " : "about ") + Numbers.bytes(perBroker(requiredBytes));
         return freeBytes.entrySet().stream()
-                .filter(broker -> broker.getValue() < bytesPerBroker())
+                .filter(broker -> broker.getValue() < perBroker(requiredBytes))
                 .map(broker ->
                         StatusCode.DISK_TOO_SMALL.of(broker.getKey(), Numbers.bytes(broker.getValue()), estimate))
                 .map(notice -> FindingKind.DISK.of(upperBound ? Severity.WARNING : Severity.ERROR, notice))
                 .toList();
     }
 
-    String summary() {
+    String summary(boolean hasBucket) {
         return "To copy: " + (upperBound ? "at most " : "") + Numbers.bytes(bytes) + ", with replication factor "
                 + replicationFactor + " about " + Numbers.bytes(bytesPerBroker())
-                + " per broker. Least free disk space: " + Numbers.bytes(leastFreeBytes()) + ".";
+                + " per broker. Least free disk space: " + Numbers.bytes(leastFreeBytes()) + "."
+                + (bytesPerBroker() > Math.max(leastFreeBytes(), perBroker(requiredBytes))
+                        ? " Offloading topics would keep less than their local retention."
+                        : "")
+                + (hasBucket ? " In the bucket: " + Numbers.bytes(bytes) + ", plus the backup's history." : "");
     }
 }

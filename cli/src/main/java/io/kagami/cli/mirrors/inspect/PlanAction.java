@@ -27,7 +27,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -82,16 +81,8 @@ public final class PlanAction extends MirrorAction {
         file.check(plan.errorCode(), plan.errorMessage());
         wire.check(plan.errorCode(), plan.errorMessage() + advice(plan.errorCode()), "Cannot plan mirror " + mirror);
         List<MirrorFinding> findings = new ArrayList<>(plan.findings());
-        LongSummaryStatistics sizes = plan.topics().stream()
-                .filter(topic -> topic.action().equals("CREATE"))
-                .mapToLong(PlannedTopic::bytes)
-                .summaryStatistics();
-        boolean reached = plan.sourceClusterId() != null;
-        DiskForecast disk = new DiskForecast(
-                !reached || sizes.getMin() < 0 ? -1 : sizes.getSum(),
-                plan.replicationFactor(),
-                reached ? DiskForecast.freeBytes(wire, findings) : Map.of(),
-                !plan.startPosition().equals("earliest"));
+        DiskForecast disk = DiskForecast.of(
+                plan, plan.sourceClusterId() == null ? Map.of() : DiskForecast.freeBytes(wire, findings));
         findings.addAll(disk.findings());
         long problems = findings.stream()
                 .filter(finding -> finding.severity() == Severity.ERROR)
@@ -124,12 +115,12 @@ public final class PlanAction extends MirrorAction {
                             topic.topic(),
                             topic.action(),
                             topic.partitions(),
-                            topic.action().equals("CREATE") ? Numbers.bytes(topic.bytes()) : "-",
+                            topic.action().equals("CREATE") ? size(topic) : "-",
                             topic.detail()));
             lines.add("");
             lines.addAll(table.lines());
             lines.add("");
-            lines.addAll(screen.fit(disk.summary()));
+            lines.addAll(screen.fit(disk.summary(plan.hasBucket())));
         }
         Stream.of(
                         FindingLines.section("Problems", findings, Severity.ERROR, context()),
@@ -160,6 +151,7 @@ public final class PlanAction extends MirrorAction {
         map.put("startPosition", plan.startPosition());
         map.put("bytes", Json.known(disk.bytes()));
         map.put("bytesPerBroker", Json.known(disk.bytesPerBroker()));
+        map.put("bucketBytes", Json.known(plan.hasBucket() ? disk.bytes() : 0));
         map.put("leastFreeBytes", Json.known(disk.leastFreeBytes()));
         map.put("topics", plan.topics().stream().map(PlanAction::json).toList());
         map.put("findings", FindingLines.json(findings));
@@ -172,8 +164,14 @@ public final class PlanAction extends MirrorAction {
         map.put("action", topic.action());
         map.put("partitions", topic.partitions());
         map.put("bytes", Json.known(topic.bytes()));
+        map.put("localBytes", Json.known(DiskForecast.onDisk(topic)));
         map.put("rule", topic.detail());
         return map;
+    }
+
+    private static String size(PlannedTopic topic) {
+        return Numbers.bytes(topic.bytes())
+                + (topic.localBytes() == null ? "" : " (" + Numbers.bytes(topic.localBytes()) + " local)");
     }
 
     private static boolean risksFailover(List<MirrorFinding> findings) {

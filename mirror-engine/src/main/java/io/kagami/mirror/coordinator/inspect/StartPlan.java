@@ -1,5 +1,6 @@
 package io.kagami.mirror.coordinator.inspect;
 
+import io.kagami.log.LogOptions.Tiering;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.config.MirrorConfig;
@@ -13,9 +14,13 @@ import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.config.EffectiveConfigs;
+import io.kagami.mirror.core.config.Offloading;
+import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.core.stop.FailoverChoice;
+import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.source.LocalSizes;
 import io.kagami.mirror.source.RemoteSizes;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;
@@ -41,6 +46,7 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -63,6 +69,7 @@ public final class StartPlan {
     private static final String MIRRORED = "MIRRORED";
     private static final String EXCLUDED = "EXCLUDED";
     private static final String REFUSED = "REFUSED";
+    private static final int ESTIMATES_IN_FLIGHT = 8;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -281,7 +288,7 @@ public final class StartPlan {
                                         withAction(CREATE).stream()
                                                 .map(metadata.topics()::get)
                                                 .toList(),
-                                        local -> RemoteSizes.add(source, configs, local, this::respond)))));
+                                        local -> RemoteSizes.add(source, configs, local, this::estimateLocalSizes)))));
     }
 
     private void recommendFailover(List<String> standaloneGroups, List<String> started, Runnable then) {
@@ -386,7 +393,41 @@ public final class StartPlan {
                 }));
     }
 
-    private void respond(SourceSizes.Sizes sizes) {
+    private void estimateLocalSizes(SourceSizes.Sizes sizes) {
+        Map<String, Long> localBytes = new HashMap<>();
+        Map<Tiering, Map<String, Long>> alike = new LinkedHashMap<>();
+        for (String topic : withAction(CREATE)) {
+            Tiering tiering = tiering(topic);
+            if (tiering.enabled() && sizes.bytes().containsKey(topic)) {
+                alike.computeIfAbsent(tiering, first -> new HashMap<>())
+                        .put(topic, sizes.bytes().get(topic));
+            } else if (tiering.enabled()) {
+                localBytes.put(topic, -1L);
+            }
+        }
+        Windows.run(
+                List.copyOf(alike.keySet()),
+                ESTIMATES_IN_FLIGHT,
+                (tiering, next) -> new LocalSizes(source, tiering)
+                        .read(alike.get(tiering), mirror.executor().nowMs(), found -> {
+                            localBytes.putAll(found);
+                            next.run();
+                        }),
+                () -> respond(sizes, localBytes));
+    }
+
+    /** Of a topic that would be created. */
+    private Tiering tiering(String topic) {
+        Optional<EffectiveConfigs> read = configs.last(topic);
+        DestinationConfigs blank = mirror.destinationConfigs(Map.of());
+        Map<String, String> overrides =
+                new HashMap<>(read.map(wanted -> blank.synced(wanted, true).overrides())
+                        .orElseGet(() -> RetentionRules.placeholders(blank)));
+        overrides.putAll(mirror.offloadOverrides(topic, overrides, read));
+        return Offloading.of(mirror.destinationConfigs(overrides)::value);
+    }
+
+    private void respond(SourceSizes.Sizes sizes, Map<String, Long> localBytes) {
         if (sizes.problem() != null) {
             add(Severity.UNKNOWN, FindingKind.DISK, null, StatusCode.SIZE_UNKNOWN.of(sizes.problem()));
         }
@@ -399,7 +440,8 @@ public final class StartPlan {
                         topic.action(),
                         topic.partitions(),
                         sizes.bytes().getOrDefault(topic.topic(), -1L),
-                        topic.detail()))
+                        topic.detail(),
+                        localBytes.get(topic.topic())))
                 .toList();
         response.complete(new PlanClusterMirrorResponse(
                 (short) 0,

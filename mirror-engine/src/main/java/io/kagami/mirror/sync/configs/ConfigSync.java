@@ -7,6 +7,7 @@ import io.kagami.mirror.core.config.ConfigRules.Action;
 import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.config.EffectiveConfigs;
 import io.kagami.mirror.core.config.HeldRecords;
+import io.kagami.mirror.core.config.Offloading;
 import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.meters.MirrorMeters;
@@ -602,6 +603,25 @@ public final class ConfigSync {
                                 || HeldRecords.marked(destination(topic)).any())
                         .toList(),
                 NOTES_MAX);
+    }
+
+    /** A topic that stays on the disks against the mirror's filter is no difference for applications, but can fill them. */
+    public List<Notice> warnings(Collection<LocalTopic> topics) {
+        Optional<String> refusal =
+                Optional.ofNullable(mirror.cluster().configs().problem(Offloading.ENABLE, "true"));
+        List<String> local = topics.stream()
+                .map(LocalTopic::name)
+                .filter(topic ->
+                        mirror.config().offload().includes(topic) && isActive(topic) && !mirror.compacted(topic))
+                .filter(topic -> destination(topic).overrides().containsKey(Offloading.ENABLE)
+                        ? !Offloading.of(destination(topic)::value).enabled()
+                        : refusal.isPresent())
+                .toList();
+        return local.isEmpty()
+                ? List.of()
+                : List.of(StatusCode.NOT_OFFLOADING.of(
+                        Texts.some(local),
+                        refusal.orElse("remote.storage.enable is false, or remote.log.copy.disable is true")));
     }
 
     /** The config differences while anything is held, also if the round has failed. */

@@ -63,6 +63,15 @@ class TargetConfigsTest {
     }
 
     @Test
+    void theTargetKeepsItsOwnTiering() {
+        Map<String, String> own = Map.of("remote.storage.enable", "false", "local.retention.ms", "7");
+
+        assertThat(afterHandover(
+                        target(own), local(Map.of("remote.storage.enable", "true", "local.retention.ms", "1"))))
+                .isEqualTo(own);
+    }
+
+    @Test
     void changesSinceTheFailoverAreCarriedOverUnlessTheyAreExcluded() {
         Map<String, String> changed = Map.of("retention.ms", "9000", "segment.ms", "7", "unknown.to.kafka", "1");
         TargetConfigs before = target(Map.of());

@@ -1,0 +1,80 @@
+package io.kagami.mirror.source;
+
+import io.kagami.log.LogOptions.Tiering;
+import io.kagami.mirror.source.EndOffsets.End;
+import io.kagami.protocol.client.admin.OffsetQuery;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** Estimates what new offloading topics would keep on the destination's disks, from the source's bytes per offset. Used on the mirror's loop only. */
+public final class LocalSizes {
+    private final SourceCluster source;
+    private final Tiering tiering;
+
+    public LocalSizes(SourceCluster source, Tiering tiering) {
+        this.source = source;
+        this.tiering = tiering;
+    }
+
+    /**
+     * @param bytes of one replica, by topic
+     * @param done gets their local parts; a topic whose offsets are unknown is only limited by size
+     */
+    public void read(Map<String, Long> bytes, long nowMs, Consumer<Map<String, Long>> done) {
+        List<SourceKey> keys = bytes.keySet().stream()
+                .filter(topic -> tiering.localMs() >= 0)
+                .sorted()
+                .flatMap(topic -> IntStream.range(0, source.partitions(topic))
+                        .mapToObj(partition -> new SourceKey(topic, source.topicId(topic), partition)))
+                .toList();
+        OffsetQuery recent = OffsetQuery.committed(Math.max(0, nowMs - tiering.localMs()));
+        EndOffsets.readStarts(
+                source,
+                keys,
+                starts -> EndOffsets.read(
+                        source,
+                        keys,
+                        recent,
+                        firsts -> EndOffsets.read(source, keys, ends -> {
+                            Map<String, Long> local = new HashMap<>(bytes);
+                            keys.stream()
+                                    .collect(Collectors.groupingBy(SourceKey::topic))
+                                    .forEach((topic, partitions) -> local.put(
+                                            topic,
+                                            Math.round(
+                                                    bytes.get(topic) * recentShare(partitions, starts, firsts, ends))));
+                            local.replaceAll(this::limited);
+                            done.accept(local);
+                        })));
+    }
+
+    private static double recentShare(
+            List<SourceKey> partitions,
+            Map<SourceKey, End> starts,
+            Map<SourceKey, End> firsts,
+            Map<SourceKey, End> ends) {
+        long all = 0;
+        long recent = 0;
+        for (SourceKey key : partitions) {
+            End start = starts.get(key);
+            End first = firsts.get(key);
+            End end = ends.get(key);
+            if (start.error() != null || first.error() != null || end.error() != null) {
+                return 1;
+            }
+            all += end.offset() - start.offset();
+            recent += first.offset() < 0 ? 0 : Math.max(0, end.offset() - first.offset());
+        }
+        return recent >= all ? 1 : (double) recent / all;
+    }
+
+    private long limited(String topic, long bytes) {
+        return tiering.localBytes() < 0
+                ? bytes
+                : (long) Math.min((double) bytes, (double) tiering.localBytes() * source.partitions(topic));
+    }
+}
