@@ -454,7 +454,7 @@ public final class FileLogDirectory implements LogDirectory {
         return new SalvageFiles(disk, root).keep(existing(name), from, to, suffix, bytes);
     }
 
-    private PartitionLog existing(LogName name) {
+    PartitionLog existing(LogName name) {
         requireOpen();
         return get(name)
                 .orElseThrow(

@@ -84,6 +84,14 @@ public final class LogDirectories implements LogDirectory {
                 .toList();
     }
 
+    /** As {@link #salvage}, but it waits for evicted batches, and copies none of the prefix. */
+    public Optional<SalvageFile> salvageOffloaded(LogName name, long from, long to, Optional<PinnedPrefix> prefix) {
+        FileLogDirectory directory = holder(name);
+        PartitionLog log = directory.existing(name);
+        SalvageFiles files = new SalvageFiles(disk, directory.root(), true);
+        return prefix.isPresent() ? files.copyAfter(prefix.get(), log, from, to) : files.copy(log, from, to);
+    }
+
     /** A broker needs one instance, which caches the names of the files. */
     public RetainedSegments newRetainedSegments() {
         return new RetainedSegments(

@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
@@ -128,9 +129,26 @@ public record LogReader(Supplier<? extends LogView> views, Check check, int byte
 
     /** Passes on the batches of the range that are not deleted, and returns the offset at which a further scan would continue. */
     public long scan(long fromOffset, long toOffset, Visitor visitor) throws IOException {
+        return scan(fromOffset, toOffset, offset -> read(offset, toOffset), visitor);
+    }
+
+    /** As {@link #scan}, but it waits for the downloads of evicted batches. No other partition may depend on the thread. */
+    public long scanWaiting(long fromOffset, long toOffset, Visitor visitor) throws IOException {
+        return scan(
+                fromOffset,
+                toOffset,
+                offset -> NotLocalException.await(() -> {
+                    Result result = read(offset, toOffset);
+                    return result instanceof Unavailable ? result.orThrow() : result;
+                }),
+                visitor);
+    }
+
+    private static long scan(long fromOffset, long toOffset, LongFunction<Result> reads, Visitor visitor)
+            throws IOException {
         long offset = fromOffset;
         for (boolean more = true; more && offset < toOffset; ) {
-            Result result = read(offset, toOffset);
+            Result result = reads.apply(offset);
             if (result instanceof Deleted deleted) {
                 offset = Math.min(deleted.startOffset(), toOffset);
                 continue;

@@ -30,7 +30,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps ranges of logs through their truncation, in one file for each segment. A segment that the truncation deletes is kept as a hard link, and one
- * that it shortens as a copy. A file gets its name only when it is complete. One thread uses this class, and its methods block.
+ * that it shortens as a copy. An evicted range has a file that only names its pin.
+ * A file gets its name only when it is complete. One thread uses this class, and its methods block.
  */
 public final class RetainedSegments {
     private static final Logger LOG = LoggerFactory.getLogger(RetainedSegments.class);
@@ -47,10 +48,13 @@ public final class RetainedSegments {
 
     private static final Pattern NAME =
             Pattern.compile("(\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12})-(\\d{1,9})"
-                    + "-(\\d{1,18})".repeat(4) + "\\.batches");
+                    + "-(\\d{1,18})".repeat(4) + "\\.(batches|pinned)");
 
     /** @param id distinguishes the truncations of one partition */
     public record TailId(UUID topicId, int partition, long id) {}
+
+    /** The offsets [from, to). */
+    public record Span(long from, long to) {}
 
     /** Has all batches of [from, to), and possibly earlier ones. */
     private static final class Part {
@@ -59,20 +63,22 @@ public final class RetainedSegments {
         private final long from;
         private final long to;
         private final long bytes;
+        private final boolean pinned;
 
         /** The batches before {@link #readPosition} lie below this offset. The file has no index, so a read continues there. */
         private long readOffset;
 
         private long readPosition;
 
-        Part(Path root, String directory, TailId key, long from, long to, long bytes) {
+        Part(Path root, String directory, TailId key, long from, long to, long bytes, boolean pinned) {
             this.root = root;
             this.file = root.resolve(directory)
                     .resolve(key.topicId() + "-" + key.partition() + "-" + key.id() + "-" + from + "-" + to + "-"
-                            + bytes + ".batches");
+                            + bytes + (pinned ? ".pinned" : ".batches"));
             this.from = from;
             this.to = to;
             this.bytes = bytes;
+            this.pinned = pinned;
         }
     }
 
@@ -138,7 +144,16 @@ public final class RetainedSegments {
                         UUID.fromString(name.group(1)), Integer.parseInt(name.group(2)), Long.parseLong(name.group(3)));
                 long from = Long.parseLong(name.group(4));
                 long to = Long.parseLong(name.group(5));
-                add(key, new Part(root, directory, key, from, to, Long.parseLong(name.group(6))));
+                add(
+                        key,
+                        new Part(
+                                root,
+                                directory,
+                                key,
+                                from,
+                                to,
+                                Long.parseLong(name.group(6)),
+                                name.group(7).equals("pinned")));
             } else if (file.getFileName().toString().equals(TEMPORARY)) {
                 disk.delete(file);
             }
@@ -168,14 +183,11 @@ public final class RetainedSegments {
      *
      * @param from the offset to which the log will be truncated, or 0 if it will be emptied
      * @param ahead whether to keep only the segment that needs a copy, while the log still grows
-     * @throws NotLocalException if some of those batches are evicted
+     * @throws NotLocalException if the {@link #firstGap} is evicted
      */
     public void retain(TailId key, String topic, long from, long to, boolean ahead) throws IOException {
         load();
-        SegmentedLog log = (SegmentedLog) logs.get(new LogName(topic, key.partition()))
-                .filter(found ->
-                        found.topicId().equals(key.topicId()) && found.view().endOffset() >= to)
-                .orElseThrow(() -> new IOException("the log is offline, or ends below offset " + to));
+        SegmentedLog log = logOf(key, topic, to);
         Path root = log.chain().directory().getParent();
         disk.createDirectory(root.resolve(DIRECTORY));
         for (long offset = from; offset < to; offset = covering(key, offset).orElseThrow().to) {
@@ -208,7 +220,8 @@ public final class RetainedSegments {
                         key,
                         offset,
                         end,
-                        linked ? segment.size() : copy(log, offset, end, temporary(root)));
+                        linked ? segment.size() : copy(log, offset, end, temporary(root)),
+                        false);
                 disk.rename(temporary(root), part.file);
                 add(key, part);
             } finally {
@@ -217,6 +230,59 @@ public final class RetainedSegments {
         }
         disk.forceDirectory(root.resolve(DIRECTORY));
         disk.forceDirectory(root);
+    }
+
+    private SegmentedLog logOf(TailId key, String topic, long to) throws IOException {
+        return (SegmentedLog) logs.get(new LogName(topic, key.partition()))
+                .filter(found ->
+                        found.topicId().equals(key.topicId()) && found.view().endOffset() >= to)
+                .orElseThrow(() -> new IOException("the log is offline, or ends below offset " + to));
+    }
+
+    /** The first offsets of [from, to) that are not kept yet. */
+    public Span firstGap(TailId key, long from, long to) {
+        long offset = from;
+        for (Optional<Part> part = covering(key, from); part.isPresent(); part = covering(key, offset)) {
+            offset = part.get().to;
+        }
+        Long next = partsOf(key).higherKey(offset);
+        return new Span(offset, next == null ? to : Math.min(to, next));
+    }
+
+    /**
+     * Records that a pin keeps a gap, unless another call has filled it. The next {@link #retain} makes that durable.
+     *
+     * @param header the file's content, in case it becomes a salvage file
+     */
+    public void addPinned(TailId key, String topic, Span span, ByteBuffer header) throws IOException {
+        if (!firstGap(key, span.from(), span.to()).equals(span)) {
+            return;
+        }
+        Path root = logOf(key, topic, span.to()).chain().directory().getParent();
+        Part part = new Part(root, DIRECTORY, key, span.from(), span.to(), header.remaining(), true);
+        disk.delete(temporary(root));
+        try (DiskFile out = disk.open(temporary(root))) {
+            out.write(header, 0);
+            out.force();
+        }
+        disk.rename(temporary(root), part.file);
+        add(key, part);
+    }
+
+    /** The ranges that pins keep, ascending. */
+    public List<Span> pinned(TailId key) {
+        return partsOf(key).values().stream()
+                .filter(part -> part.pinned)
+                .map(part -> new Span(part.from, part.to))
+                .toList();
+    }
+
+    /** The pinned range at which an empty {@link #read} has ended, if any. */
+    public Optional<Span> pinnedFrom(TailId key, long offset) {
+        long keptEnd = firstGap(key, offset, Long.MAX_VALUE).from();
+        return pinned(key).stream()
+                .filter(span -> offset < span.to() && span.to() <= keptEnd)
+                .findFirst();
     }
 
     /** False if the file system has no links, or compaction has just replaced the file. */
@@ -247,13 +313,15 @@ public final class RetainedSegments {
     }
 
     /**
-     * Returns verified batches from the one that contains the offset, or the first after a compaction gap. The buffer is empty if they are not kept.
+     * Returns verified batches from the one that contains the offset, or the first after a compaction gap. The buffer is empty if they are pinned, or not kept.
      *
      * @throws IOException also if the first batch is damaged
      */
     public ByteBuffer read(TailId key, long offset) throws IOException {
         load();
-        for (Optional<Part> part = covering(key, offset); part.isPresent(); part = covering(key, part.get().to)) {
+        for (Optional<Part> part = covering(key, offset);
+                part.isPresent() && !part.get().pinned;
+                part = covering(key, part.get().to)) {
             ByteBuffer batches = read(part.get(), offset);
             if (batches.hasRemaining()) {
                 return batches;

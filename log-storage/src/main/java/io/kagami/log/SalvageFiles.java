@@ -39,8 +39,15 @@ final class SalvageFiles {
     private final Disk disk;
     private final Path root;
     private final DiskSpace space;
+    private final boolean waits;
 
     SalvageFiles(Disk disk, Path root) {
+        this(disk, root, false);
+    }
+
+    /** @param waits whether it waits for evicted batches; such a copy runs beside the others */
+    SalvageFiles(Disk disk, Path root, boolean waits) {
+        this.waits = waits;
         this.disk = disk;
         this.space = disk.space(root);
         this.root = root.toAbsolutePath().normalize();
@@ -77,10 +84,21 @@ final class SalvageFiles {
      *
      * @throws StorageFault when the disk fails; there is no file then, or the one from before
      * @throws IllegalArgumentException when the log is cut meanwhile
-     * @throws NotLocalException when a part of the range is evicted
+     * @throws NotLocalException when a part of the range is evicted, and cannot be read now
      */
     Optional<SalvageFile> copy(PartitionLog log, long from, long to) {
-        return store(log, from, to, "", (temporary, digest) -> write(log, from, to, temporary, digest));
+        return store(
+                log, from, to, "", (temporary, digest) -> write(log, from, to, Optional.empty(), temporary, digest));
+    }
+
+    /** As {@link #copy}, of the batches after the prefix. The size includes the prefix. */
+    Optional<SalvageFile> copyAfter(PinnedPrefix prefix, PartitionLog log, long from, long to) {
+        return store(log, from, to, "", (temporary, digest) -> {
+            EvictedRange pinned = prefix.batches().range();
+            long bytes = write(log, pinned.endOffset(), to, Optional.of(prefix), temporary, digest);
+            prefix.pin().run();
+            return bytes + pinned.sizeInBytes();
+        });
     }
 
     /** As {@link #copy}, of bytes that are not in the log. */
@@ -115,7 +133,7 @@ final class SalvageFiles {
     Optional<SalvageFile> store(
             LogName name, UUID topicId, long from, long to, String suffix, String ending, Source source) {
         Path file = fileOf(name, topicId, from, to, suffix, ending);
-        Path temporary = file.resolveSibling(file.getFileName() + Checkpoint.TEMPORARY);
+        Path temporary = file.resolveSibling(file.getFileName() + (waits ? ".remote" : "") + Checkpoint.TEMPORARY);
         try {
             disk.createDirectory(file.getParent());
             disk.delete(temporary);
@@ -162,19 +180,25 @@ final class SalvageFiles {
         }
     }
 
-    private long write(PartitionLog log, long from, long to, Path temporary, MessageDigest digest) throws IOException {
+    private long write(
+            PartitionLog log, long from, long to, Optional<PinnedPrefix> prefix, Path temporary, MessageDigest digest)
+            throws IOException {
         LogReader reader = new LogReader(log::view, Check.COLD, CHUNK_BYTES);
         Set<Long> open = new HashSet<>();
         try (DiskFile out = disk.open(temporary)) {
+            if (prefix.isPresent()) {
+                append(out, prefix.get().header().duplicate(), digest);
+                open.addAll(prefix.get().openProducers());
+            }
             long next = from;
             if (next < log.view().endOffset()) {
-                next = reader.scan(next, to, batches -> {
+                next = scan(reader, next, to, batches -> {
                     append(out, select(batches, false, open), digest);
                     return true;
                 });
             }
             if (!open.isEmpty() && next < log.view().endOffset()) {
-                reader.scan(next, Long.MAX_VALUE, batches -> {
+                scan(reader, next, Long.MAX_VALUE, batches -> {
                     append(out, select(batches, true, open), digest);
                     return !open.isEmpty();
                 });
@@ -182,6 +206,10 @@ final class SalvageFiles {
             out.force();
             return out.size();
         }
+    }
+
+    private long scan(LogReader reader, long from, long to, LogReader.Visitor visitor) throws IOException {
+        return waits ? reader.scanWaiting(from, to, visitor) : reader.scan(from, to, visitor);
     }
 
     private void append(DiskFile out, ByteBuffer batches, MessageDigest digest) throws IOException {

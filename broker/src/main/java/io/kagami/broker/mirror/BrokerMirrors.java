@@ -26,6 +26,7 @@ import io.kagami.broker.mirror.ports.CoordinatorRecords;
 import io.kagami.broker.mirror.ports.LocalBroker;
 import io.kagami.broker.mirror.ports.MirrorChanges;
 import io.kagami.broker.mirror.ports.SalvageLoop;
+import io.kagami.broker.mirror.retain.OffloadedRanges;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.mirror.state.StateStore;
 import io.kagami.broker.mirror.verify.FindingReview;
@@ -56,6 +57,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -106,6 +108,7 @@ public final class BrokerMirrors implements AutoCloseable {
             LocalCluster metadata,
             CoordinatorGroups groups,
             NodeCheck nodes,
+            Optional<OffloadedRanges> offloaded,
             Options options,
             MeterRegistry registry) {
         this.cluster = node.cluster();
@@ -116,7 +119,7 @@ public final class BrokerMirrors implements AutoCloseable {
         InternalTopic stateTopic = InternalTopic.states(cluster, options.statePartitions(), options.stateReplicas());
         InternalTopic ledgerTopic = InternalTopic.ledger(cluster, options.stateReplicas());
         this.internalTopics = List.of(stateTopic, ledgerTopic);
-        this.salvage = new SalvageLoop(partitions);
+        this.salvage = new SalvageLoop(partitions, offloaded);
         this.states = new StateStore(node, stateTopic);
         states.start();
         this.ledger = new LedgerStore(node, ledgerTopic, nodes, registry);
@@ -159,9 +162,10 @@ public final class BrokerMirrors implements AutoCloseable {
             LocalCluster metadata,
             CoordinatorGroups groups,
             NodeCheck nodes,
+            Optional<OffloadedRanges> offloaded,
             Options options,
             MeterRegistry registry) {
-        BrokerMirrors mirrors = new BrokerMirrors(node, metadata, groups, nodes, options, registry);
+        BrokerMirrors mirrors = new BrokerMirrors(node, metadata, groups, nodes, offloaded, options, registry);
         mirrors.awaitStates();
         node.cluster().listen(mirrors::onChange);
         return mirrors;

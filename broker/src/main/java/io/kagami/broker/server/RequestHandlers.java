@@ -13,6 +13,7 @@ import io.kagami.broker.bucket.Backup;
 import io.kagami.broker.bucket.collect.Upkeep;
 import io.kagami.broker.bucket.read.BucketReads;
 import io.kagami.broker.bucket.round.OnlyCopy;
+import io.kagami.broker.bucket.store.ObjectStores;
 import io.kagami.broker.config.BrokerKey;
 import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.config.ListenerSecurityConfig;
@@ -31,6 +32,7 @@ import io.kagami.broker.mirror.ports.ClusterMembership;
 import io.kagami.broker.mirror.ports.ClusterMetadataPort;
 import io.kagami.broker.mirror.ports.MirrorAclsPort;
 import io.kagami.broker.mirror.ports.QuotasPort;
+import io.kagami.broker.mirror.retain.OffloadedRanges;
 import io.kagami.broker.mirror.retain.RetainLoop;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.monitoring.metrics.Scrape;
@@ -220,12 +222,22 @@ public final class RequestHandlers {
         ListenerOffers offers =
                 new ListenerOffers(config, security, node.clocks().wall());
         calls.serve(LoginOffers.class, key -> () -> CompletableFuture.completedFuture(offers.list()));
-        started.add("retained segments", new RetainLoop(shards, storage.logs().newRetainedSegments()))
+        Optional<OffloadedRanges> offloaded = bucketConfig()
+                .map(bucket -> started.add(
+                        "offloaded ranges",
+                        new OffloadedRanges(ObjectStores.open(bucket), cluster::image, storage.logs())));
+        started.add("retained segments", new RetainLoop(shards, storage.logs().newRetainedSegments(), offloaded))
                 .start();
         BrokerMirrors mirrors = started.add(
                 "mirrors",
                 BrokerMirrors.start(
-                        shards, metadata, groups.local(), nodes, options.mirrorOptions(credentials), registry));
+                        shards,
+                        metadata,
+                        groups.local(),
+                        nodes,
+                        offloaded,
+                        options.mirrorOptions(credentials),
+                        registry));
         groups.failovers().probeSourcesWith(mirrors::sourceResponds);
         families.add(Map.of(
                 ApiKeys.PRODUCE.id,
@@ -381,8 +393,12 @@ public final class RequestHandlers {
         }
     }
 
+    private Optional<BucketConfig> bucketConfig() {
+        return config.cluster().broker() ? BucketConfig.of(config) : Optional.empty();
+    }
+
     private Backup startBackup(NodeCalls calls, MirrorCredentials credentials) {
-        Optional<BucketConfig> bucket = config.cluster().broker() ? BucketConfig.of(config) : Optional.empty();
+        Optional<BucketConfig> bucket = bucketConfig();
         if (config.cluster().broker()) {
             OnlyCopy.refuses(cluster.image(), bucket.map(BucketConfig::url).orElse(""))
                     .ifPresent(refusal -> {

@@ -94,7 +94,7 @@ public final class FreeSpaceCommand {
         } else if (full && !cut) {
             throw new IOException(
                     "the topic " + ConfigText.escape(arguments.topic().orElseThrow())
-                            + " has no records in a full log directory. To list those that have, leave out --topic");
+                            + " has no records in a full log directory, or is offloaded. To list the other topics, leave out --topic");
         } else if (full && !arguments.yes()) {
             out.println("Nothing has been changed. To delete these records, run the command again with --yes."
                     + " The other replicas delete them too once this node leads the partition.");

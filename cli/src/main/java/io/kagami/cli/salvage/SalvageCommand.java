@@ -7,6 +7,7 @@ import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
 import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.records.MalformedRecords;
+import io.kagami.protocol.records.PinnedRange;
 import io.kagami.protocol.records.RecordView;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -18,12 +19,13 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kagami salvage}: looks into the files with batches that were copied before they were cut from a log. Reads files alone. */
+/** {@code kagami salvage}: looks into the files with batches that were copied before they were cut from a log. It needs no broker. */
 @Command(
         name = "salvage",
         mixinStandardHelpOptions = true,
@@ -65,6 +67,12 @@ public final class SalvageCommand {
             Table table = new Table("TOPIC", "PARTITION", "FIRST", "LAST", "BATCHES", "BYTES", "WHOLE", "FILE");
             summaries.forEach(summary -> summary.addTo(table));
             table.lines().forEach(screen.out()::println);
+            for (Summary summary : summaries) {
+                summary.pinned().ifPresent(range -> screen.out()
+                        .println("The pin " + range.pin() + " keeps offsets " + range.fromOffset() + " to "
+                                + (range.toOffset() - 1) + " of " + summary.file()
+                                + " in the bucket. They were not checked."));
+            }
         }
         return summaries.stream().allMatch(Summary::whole) ? ExitCode.DONE : ExitCode.FAILED;
     }
@@ -78,14 +86,15 @@ public final class SalvageCommand {
             long batches,
             long bytes,
             boolean whole,
-            Path file) {
+            Path file,
+            Optional<PinnedRange> pinned) {
         void addTo(Table table) {
             table.row(
                     topic,
                     partition < 0 ? "?" : partition,
                     firstOffset < 0 ? "-" : firstOffset,
                     lastOffset < 0 ? "-" : lastOffset,
-                    batches,
+                    pinned.isPresent() ? "?" : batches,
                     bytes,
                     whole ? "yes" : "NO",
                     file);
@@ -101,6 +110,7 @@ public final class SalvageCommand {
             map.put("bytes", bytes);
             map.put("whole", whole);
             map.put("file", file);
+            pinned.ifPresent(range -> map.put("pin", range.pin()));
             return map;
         }
     }
@@ -117,14 +127,23 @@ public final class SalvageCommand {
 
     private Summary summarize(Path file) {
         long[] seen = {-1, -1, 0, 0};
+        List<PinnedRange> pinned = new ArrayList<>();
         String damage = null;
         try {
-            SalvagedBatches.read(file, batch -> {
-                seen[0] = seen[2] == 0 ? batch.baseOffset() : seen[0];
-                seen[1] = batch.lastOffset();
-                seen[2]++;
-                seen[3] += batch.sizeInBytes();
-            });
+            SalvagedBatches.read(
+                    file,
+                    range -> {
+                        pinned.add(range);
+                        seen[0] = range.fromOffset();
+                        seen[1] = range.toOffset() - 1;
+                        seen[3] = range.sizeInBytes();
+                    },
+                    batch -> {
+                        seen[0] = seen[2] == 0 && pinned.isEmpty() ? batch.baseOffset() : seen[0];
+                        seen[1] = batch.lastOffset();
+                        seen[2]++;
+                        seen[3] += batch.sizeInBytes();
+                    });
         } catch (Refused e) {
             damage = e.getMessage();
         }
@@ -141,7 +160,8 @@ public final class SalvageCommand {
                 seen[2],
                 seen[3],
                 damage == null,
-                file);
+                file,
+                pinned.stream().findFirst());
     }
 
     @Command(
@@ -152,8 +172,10 @@ public final class SalvageCommand {
     int read(
             @Parameters(paramLabel = "FILE", description = "A backup file shown by 'kagami salvage list'.") Path file,
             @Option(names = "--base64", description = "Print keys, values and header values in base64.") boolean base64,
+            @Option(names = SalvageReader.OPTION, paramLabel = "FILE", description = SalvageReader.OPTION_HELP)
+                    Path serverFile,
             @Option(names = "--json", description = "Print one JSON object per record.") boolean json) {
-        SalvagedBatches.read(file, batch -> {
+        new SalvageReader(serverFile, screen).read(file, batch -> {
             if (!batch.control()) {
                 try {
                     batch.forEach(INFLATED_BYTES_MAX, each -> print(each, base64, json));

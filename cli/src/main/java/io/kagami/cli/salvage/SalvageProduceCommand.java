@@ -83,6 +83,9 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             description = "Resume at this offset of the backup. Requires a single FILE.")
     private long fromOffset;
 
+    @Option(names = SalvageReader.OPTION, paramLabel = "FILE", description = SalvageReader.OPTION_HELP)
+    private Path serverFile;
+
     @Option(names = "--yes", description = "Produce the records (default: dry run).")
     private boolean yes;
 
@@ -112,7 +115,9 @@ public final class SalvageProduceCommand implements Callable<Integer> {
         }
         List<Job> jobs = new ArrayList<>();
         for (Path file : files) {
-            jobs.add(new Job(SalvagedRecords.of(file, fromOffset), partition == null ? partitionOf(file) : partition));
+            jobs.add(new Job(
+                    SalvagedRecords.of(new SalvageReader(serverFile, screen), file, fromOffset),
+                    partition == null ? partitionOf(file) : partition));
         }
         try (Wire wire = connection.connect(clusters)) {
             ClusterMetadata metadata = wire.metadata(List.of(topic));

@@ -4,6 +4,7 @@ import io.kagami.cli.file.FileReason;
 import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.MalformedRecords;
+import io.kagami.protocol.records.PinnedRange;
 import io.kagami.protocol.records.RecordBatches;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -21,10 +22,12 @@ final class SalvagedBatches {
     private SalvagedBatches() {}
 
     /** @throws Refused when the file cannot be read, or is torn or damaged; the consumer has seen the batches before that */
-    static void read(Path file, Consumer<BatchView> consumer) {
+    static void read(Path file, Consumer<PinnedRange> onPinned, Consumer<BatchView> consumer) {
         try (FileChannel in = FileChannel.open(file)) {
             long size = in.size();
-            for (long at = 0; at < size; ) {
+            Optional<PinnedRange> pinned = pinned(in);
+            pinned.ifPresent(onPinned);
+            for (long at = pinned.map(range -> range.header().remaining()).orElse(0); at < size; ) {
                 int length = length(in, file, at, size);
                 consumer.accept(batch(bytes(in, at, length), file, at));
                 at += length;
@@ -38,12 +41,16 @@ final class SalvagedBatches {
     static Optional<BatchView> only(Path file) {
         try (FileChannel in = FileChannel.open(file)) {
             long size = in.size();
-            return size > 0 && length(in, file, 0, size) == size
+            return size > 0 && pinned(in).isEmpty() && length(in, file, 0, size) == size
                     ? Optional.of(batch(bytes(in, 0, (int) size), file, 0))
                     : Optional.empty();
         } catch (IOException e) {
             throw unreadable(file, e);
         }
+    }
+
+    private static Optional<PinnedRange> pinned(FileChannel in) throws IOException {
+        return PinnedRange.parse(bytes(in, 0, (int) Math.min(in.size(), PinnedRange.HEADER_BYTES_MAX)));
     }
 
     private static Refused unreadable(Path file, IOException cause) {

@@ -33,6 +33,7 @@ final class SalvagedRecords {
         }
     }
 
+    private final SalvageReader reader;
     private final Path file;
     private final Map<Long, List<Hidden>> hidden = new HashMap<>();
     private final SalvageName name;
@@ -48,15 +49,16 @@ final class SalvagedRecords {
     private long firstMs = Long.MAX_VALUE;
     private long lastMs = -1;
 
-    private SalvagedRecords(Path file, long fromOffset) {
+    private SalvagedRecords(SalvageReader reader, Path file, long fromOffset) {
+        this.reader = reader;
         this.file = file;
         this.name = SalvageName.parse(String.valueOf(file.getFileName()));
         this.fromOffset = fromOffset;
     }
 
     /** @throws Refused when the file cannot be read, or is torn or damaged */
-    static SalvagedRecords of(Path file, long fromOffset) {
-        SalvagedRecords records = new SalvagedRecords(file, fromOffset);
+    static SalvagedRecords of(SalvageReader reader, Path file, long fromOffset) {
+        SalvagedRecords records = new SalvagedRecords(reader, file, fromOffset);
         records.applyNamedRange();
         records.learn();
         return records;
@@ -81,7 +83,7 @@ final class SalvagedRecords {
 
     private void learn() {
         Map<Long, Open> open = new HashMap<>();
-        SalvagedBatches.read(file, batch -> {
+        reader.read(file, batch -> {
             if (batch.control()) {
                 end(batch, open);
                 return;
@@ -135,7 +137,7 @@ final class SalvagedRecords {
 
     /** In order, with the batch that each is in. A backup has none to produce. */
     void forEach(BiConsumer<BatchView, RecordView> consumer) {
-        SalvagedBatches.read(file, batch -> {
+        reader.read(file, batch -> {
             boolean counts = !isBackup()
                     && !batch.control()
                     && (!batch.transactional()

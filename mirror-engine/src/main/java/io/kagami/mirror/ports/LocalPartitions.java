@@ -93,6 +93,9 @@ public interface LocalPartitions {
     /** A copy of the last batch that lies wholly below the offset, as it is on disk; empty when there is none. */
     CompletionStage<Optional<ByteBuffer>> lastBatch(MirrorPartition partition, long below);
 
+    /** The CRC of the log's last batch, if that ends at the offset and is evicted. It needs no download. */
+    Optional<Integer> evictedCrc(MirrorPartition partition, long endOffset);
+
     /** The digest of the record before the log start offset, if that record was deleted while the partition was mirrored. */
     Optional<StartDigest> startDigest(MirrorPartition partition);
 

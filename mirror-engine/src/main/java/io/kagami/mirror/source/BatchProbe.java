@@ -86,7 +86,7 @@ public final class BatchProbe {
      * {@code then} runs once, in a later task.
      */
     public void compare(MirrorPartition id, long below, Consumer<Outcome> then) {
-        waiting.add(() -> read(id, below, outcome -> {
+        waiting.add(() -> start(id, below, outcome -> {
             running--;
             then.accept(outcome);
             begin();
@@ -99,6 +99,33 @@ public final class BatchProbe {
             running++;
             waiting.poll().run();
         }
+    }
+
+    /** An idle log may have no local batch. As long as the source has the same last one, mirroring needs no bucket. */
+    private void start(MirrorPartition id, long below, Consumer<Outcome> then) {
+        Integer crc = mirror.local().evictedCrc(id, below).orElse(null);
+        if (crc == null) {
+            read(id, below, then);
+            return;
+        }
+        source.probes()
+                .read(
+                        id,
+                        below - 1,
+                        DELETED_BATCH_BYTES,
+                        data -> {
+                            ByteBuffer theirs = RecordSlices.of(data);
+                            int at = theirs.position();
+                            if (BatchWalker.walk(theirs, true).batches() > 0
+                                    && BatchHeader.lastOffset(theirs, at) == below - 1
+                                    && BatchHeader.crc(theirs, at) == crc) {
+                                then.accept(
+                                        new Outcome.Compared(BatchHeader.baseOffset(theirs, at), below, Verdict.SAME));
+                            } else {
+                                read(id, below, then);
+                            }
+                        },
+                        reason -> then.accept(new Outcome.Unavailable(reason)));
     }
 
     private void read(MirrorPartition id, long below, Consumer<Outcome> then) {

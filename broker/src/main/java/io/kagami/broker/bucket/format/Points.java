@@ -145,8 +145,12 @@ public record Points(ObjectStore store) {
     }
 
     public List<Pin> pins() throws BucketException {
+        return pinsIn(PINS + "/");
+    }
+
+    private List<Pin> pinsIn(String directory) throws BucketException {
         List<Pin> pins = new ArrayList<>();
-        store.list(PINS + "/", "", entry -> {
+        store.list(directory, "", entry -> {
             String[] parts = entry.key().split("/", 3);
             if (parts.length == 3) {
                 PointKey.parse(parts[2]).ifPresent(point -> pins.add(new Pin(parts[1], point, entry.modifiedMs())));
@@ -170,7 +174,10 @@ public record Points(ObjectStore store) {
     }
 
     public List<Pin> pinsNamed(String name) throws BucketException {
-        return pins().stream().filter(pin -> pin.name.equals(name)).toList();
+        // Each salvaged partition can have a pin. An arbitrary name must not become a path.
+        List<Pin> listed =
+                name.startsWith(KEPT) && PIN_NAME.matcher(name).matches() ? pinsIn(PINS + "/" + name + "/") : pins();
+        return listed.stream().filter(pin -> pin.name.equals(name)).toList();
     }
 
     /**

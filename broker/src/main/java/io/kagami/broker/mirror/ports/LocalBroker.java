@@ -2,6 +2,7 @@ package io.kagami.broker.mirror.ports;
 
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.BucketHead;
+import io.kagami.broker.metadata.core.LastBatch;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partition.Mode;
@@ -187,6 +188,16 @@ public final class LocalBroker implements LocalPartitions {
         } catch (IOException e) {
             throw new StorageFault("cannot read the local batch below offset " + below + ": " + e.getMessage(), e);
         }
+    }
+
+    @Override
+    public Optional<Integer> evictedCrc(MirrorPartition partition, long endOffset) {
+        return view(partition, (local, view) -> {
+            LastBatch last =
+                    partitions.image().bucket().head(idOf(local)).facts().last();
+            boolean evicted = local.settled() && view.endOffset() == endOffset && !view.isLocalFrom(endOffset - 1);
+            return evicted && last.offset() == endOffset - 1 ? last.crc() : null;
+        });
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.kagami.broker.mirror.ports;
 
+import io.kagami.broker.mirror.retain.OffloadedRanges;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.log.SalvageFile;
@@ -25,18 +26,36 @@ public final class SalvageLoop implements AutoCloseable {
     private static final long CLOSE_MS = 5_000;
 
     private final Partitions partitions;
+    private final Optional<OffloadedRanges> offloaded;
     private final ExecutorService thread;
     private final Semaphore room = new Semaphore(WAITING_MAX);
     private volatile boolean closed;
 
-    public SalvageLoop(Partitions partitions) {
+    public SalvageLoop(Partitions partitions, Optional<OffloadedRanges> offloaded) {
         this.partitions = partitions;
+        this.offloaded = offloaded;
         this.thread = Platform.current().newPool("salvage", 1);
     }
 
     /** Completes on the partition's loop: with the file, empty when there was nothing, or with why there is none. */
     CompletableFuture<Optional<SalvageFile>> copy(Partition partition, long from, long to) {
-        return run(partition, () -> partitions.salvage(partition, from, to));
+        if (offloaded.isPresent() && partition.readable() && !partition.view().isLocalFrom(from)) {
+            return copyOffloaded(partition, from, to, true);
+        }
+        // A local copy needs no bucket. It fails if the disk is too small, or if its segments are evicted meanwhile.
+        return run(partition, () -> partitions.salvage(partition, from, to))
+                .exceptionallyCompose(failure ->
+                        offloaded.isPresent() && !closed && offloaded.get().has(partition, from)
+                                ? copyOffloaded(partition, from, to, !(failure instanceof StorageFault))
+                                : CompletableFuture.failedFuture(failure));
+    }
+
+    private CompletableFuture<Optional<SalvageFile>> copyOffloaded(
+            Partition partition, long from, long to, boolean mayDownload) {
+        return offloaded
+                .orElseThrow()
+                .salvage(partition, from, to, mayDownload)
+                .whenCompleteAsync((file, failure) -> {}, partition.loop());
     }
 
     /** As {@link #copy}, of bytes that are not in the log. */

@@ -8,7 +8,9 @@ import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.metadata.core.Uuids;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.partition.Partition;
+import io.kagami.log.NotLocalException;
 import io.kagami.log.RetainedSegments;
+import io.kagami.log.RetainedSegments.Span;
 import io.kagami.log.RetainedSegments.TailId;
 import io.kagami.log.disk.DiskAction;
 import io.kagami.log.disk.FileReason;
@@ -18,13 +20,16 @@ import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.RetainedRecords.Range;
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
@@ -45,6 +50,11 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
 
     private final ShardContext node;
     private final RetainedSegments files;
+    private final Optional<OffloadedRanges> offloaded;
+
+    /** The keys with pins whose own sweep is running. */
+    private final Set<TailId> releasing = new HashSet<>();
+
     private final ExecutorService thread = Platform.current().newPool("retain", 1);
 
     /** Whether a sweep is running or scheduled. */
@@ -52,9 +62,10 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
 
     private volatile boolean closed;
 
-    public RetainLoop(ShardContext node, RetainedSegments files) {
+    public RetainLoop(ShardContext node, RetainedSegments files, Optional<OffloadedRanges> offloaded) {
         this.node = node;
         this.files = files;
+        this.offloaded = offloaded;
     }
 
     public void start() {
@@ -64,6 +75,37 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
 
     @Override
     public CompletionStage<Void> retain(MirrorPartition id, Range range) {
+        return retainLocal(id, range)
+                .exceptionallyCompose(failure -> Causes.of(failure) instanceof NotLocalException
+                        ? pinGap(id, range).thenCompose(pinned -> retain(id, range))
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    private CompletableFuture<Void> pinGap(MirrorPartition id, Range range) {
+        TailId key = keyOf(id, range.pushId());
+        return call(() -> {
+                    Span gap = files.firstGap(key, range.from(), range.to());
+                    Partition replica = node.partitions()
+                            .replica(id.topic(), id.partition())
+                            .orElseThrow(() -> new IOException("it has no replica of " + id));
+                    return bucket().retain(replica, key, gap)
+                            .thenCompose(pinned -> run(() -> {
+                                files.addPinned(
+                                        key, id.topic(), new Span(gap.from(), pinned.toOffset()), pinned.header());
+                                startSweeping();
+                            }));
+                })
+                .thenCompose(added -> added);
+    }
+
+    private OffloadedRanges bucket() {
+        return offloaded.orElseThrow(() -> new Refused(
+                Errors.KAFKA_STORAGE_ERROR.code(),
+                "handed-over records are in the bucket, but node "
+                        + node.cluster().nodeId() + " has no bucket.url"));
+    }
+
+    private CompletableFuture<Void> retainLocal(MirrorPartition id, Range range) {
         return run(() -> {
             // Only committed records are the same on all replicas, and a late call must not retain what was copied
             // back.
@@ -75,10 +117,7 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
             if (committed < (range.ahead() ? 0 : range.to())) {
                 throw new IOException("its replica of " + id + " has not committed all records yet");
             }
-            if (!sweeping) {
-                sweeping = true;
-                sweep();
-            }
+            startSweeping();
             files.retain(
                     keyOf(id, range.pushId()),
                     id.topic(),
@@ -90,11 +129,31 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
 
     @Override
     public CompletionStage<ByteBuffer> read(MirrorPartition id, long pushId, long offset) {
-        return call(() -> files.read(keyOf(id, pushId), offset));
+        TailId key = keyOf(id, pushId);
+        return call(() -> {
+                    ByteBuffer local = files.read(key, offset);
+                    Span span = local.hasRemaining()
+                            ? null
+                            : files.pinnedFrom(key, offset).orElse(null);
+                    return span == null
+                            ? completedFuture(local)
+                            : bucket().read(key, span, offset)
+                                    .thenCompose(pinned -> pinned.hasRemaining()
+                                            ? completedFuture(pinned)
+                                            : read(id, pushId, span.to()));
+                })
+                .thenCompose(batches -> batches);
     }
 
     private static TailId keyOf(MirrorPartition id, long pushId) {
         return new TailId(Uuids.toJava(id.topicId()), id.partition(), pushId);
+    }
+
+    private void startSweeping() {
+        if (!sweeping) {
+            sweeping = true;
+            sweep();
+        }
     }
 
     /** Repeats for as long as this node has files. */
@@ -102,20 +161,37 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
         call(() -> {
                     List<TailId> keys = files.keys();
                     sweeping = !keys.isEmpty();
-                    return keys.stream().map(this::sweep).toList();
+                    return keys.stream()
+                            .map(key -> files.pinned(key).isEmpty() ? sweep(key) : sweepApart(key))
+                            .toList();
                 })
                 .thenCompose(Tasks::all)
                 .whenComplete((swept, failure) -> {
-                    if (closed || (failure == null && swept.isEmpty())) {
-                        return;
+                    if (failure != null || !swept.isEmpty()) {
+                        afterPause(failure, this::sweep);
                     }
-                    if (failure != null) {
-                        LOG.atWarn()
-                                .addKeyValue("reason", Texts.reason(failure))
-                                .log("Failed to delete the retained segments of a handover; retrying");
-                    }
-                    Tasks.delayed(failure == null ? SWEEP_MS : RETRY_MS).execute(this::sweep);
                 });
+    }
+
+    /** The other keys do not wait for the bucket. */
+    private CompletableFuture<Void> sweepApart(TailId key) {
+        if (releasing.add(key)) {
+            Flow.attempt(() -> sweep(key))
+                    .whenComplete((swept, failure) -> afterPause(failure, () -> run(() -> releasing.remove(key))));
+        }
+        return completedFuture(null);
+    }
+
+    private void afterPause(Throwable failure, Runnable next) {
+        if (closed) {
+            return;
+        }
+        if (failure != null) {
+            LOG.atWarn()
+                    .addKeyValue("reason", Texts.reason(failure))
+                    .log("Failed to delete the retained segments of a handover; retrying");
+        }
+        Tasks.delayed(failure == null ? SWEEP_MS : RETRY_MS).execute(next);
     }
 
     private CompletableFuture<Void> sweep(TailId key) {
@@ -148,10 +224,15 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
 
     /** The replica is flushed first, because its records replace those of the files. */
     private CompletableFuture<Void> deleteBelow(TailId key, long offset, Optional<Partition> replica) {
+        List<Span> pinned =
+                files.pinned(key).stream().filter(span -> span.to() <= offset).toList();
         return offset < files.firstEndOffset(key)
                 ? completedFuture(null)
                 : Flow.attempt(() -> replica.map(Partition::force).orElse(completedFuture(null)))
-                        .thenCompose(flushed -> run(() -> files.deleteBelow(key, offset)));
+                        .thenCompose(flushed -> Tasks.all(pinned.stream()
+                                .flatMap(span -> offloaded.stream().map(pins -> pins.release(key, span)))
+                                .toList()))
+                        .thenCompose(released -> run(() -> files.deleteBelow(key, offset)));
     }
 
     private void salvage(TailId key, TopicImage topic) throws IOException {

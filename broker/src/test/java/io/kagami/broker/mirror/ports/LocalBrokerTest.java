@@ -28,6 +28,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -65,7 +66,7 @@ class LocalBrokerTest {
         });
         partitions = new PartitionTable(
                 logs, loops, (topic, overrides) -> LogOptions.DEFAULT, Map::of, TestNodes.UNREGISTERED);
-        salvage = new SalvageLoop(partitions);
+        salvage = new SalvageLoop(partitions, Optional.empty());
         cluster.prepare((before, after) -> {
             partitions.follow(before, after);
             beforePublishing.run();

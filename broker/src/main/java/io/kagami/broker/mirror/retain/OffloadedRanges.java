@@ -1,0 +1,222 @@
+package io.kagami.broker.mirror.retain;
+
+import io.kagami.broker.bucket.format.BucketReader;
+import io.kagami.broker.bucket.format.ChunkPrefixes;
+import io.kagami.broker.bucket.format.PinnedLog;
+import io.kagami.broker.bucket.format.Points;
+import io.kagami.broker.bucket.store.BucketException;
+import io.kagami.broker.bucket.store.ObjectStore;
+import io.kagami.broker.metadata.core.BucketHead;
+import io.kagami.broker.metadata.core.BucketState;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.Freeze;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.partition.Partition;
+import io.kagami.log.LogDirectories;
+import io.kagami.log.LogName;
+import io.kagami.log.PinnedPrefix;
+import io.kagami.log.RetainedSegments.Span;
+import io.kagami.log.RetainedSegments.TailId;
+import io.kagami.log.SalvageFile;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.records.PinnedRange;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Keeps offloaded records through a truncation or a deletion. They can be far larger than the disk, so a pin keeps their chunks in the bucket.
+ * Only this class's threads wait for the bucket. Thread-safe.
+ */
+public final class OffloadedRanges implements AutoCloseable {
+    private static final long DOWNLOAD_BYTES_MAX = 64 << 20;
+
+    /** All partitions of a topic may be salvaged at once. */
+    private static final int DOWNLOAD_ROOM_DIVISOR = 100;
+
+    private static final int HANDOVER_THREADS = 4;
+
+    private interface BucketCall<T> {
+        T call() throws IOException;
+    }
+
+    private final ObjectStore store;
+    private final Points points;
+    private final Supplier<ClusterImage> images;
+    private final LogDirectories logs;
+
+    /** One thread, because two salvages of a range share their temporary file. */
+    private final ExecutorService salvages = Platform.current().newPool("salvage-bucket", 1);
+
+    private final ExecutorService handovers = Platform.current().newPool("retain-bucket", HANDOVER_THREADS);
+
+    /** It closes the store. */
+    public OffloadedRanges(ObjectStore store, Supplier<ClusterImage> images, LogDirectories logs) {
+        this.store = store;
+        this.points = new Points(store);
+        this.images = images;
+        this.logs = logs;
+    }
+
+    private static PartitionId idOf(Partition replica) {
+        return new PartitionId(replica.topicId(), replica.partition());
+    }
+
+    /** Whether the bucket has the replica's first record from this offset on. */
+    public boolean has(Partition replica, long offset) {
+        return chunksOf(images.get().bucket(), replica, offset, Long.MAX_VALUE).isPresent();
+    }
+
+    /** The offloaded chunks with which a range of the log begins. Unlike later ones, they are known to equal it. */
+    private static Optional<BucketHead> chunksOf(BucketState bucket, Partition replica, long from, long to) {
+        BucketHead head = bucket.head(idOf(replica));
+        long start = Math.max(from, replica.view().startOffset());
+        long end = Math.min(to, head.offloadedEnd());
+        return head.startOffset() <= start && start < end && replica.settled()
+                ? Optional.of(new BucketHead(
+                        head.revision(),
+                        head.generation(),
+                        start,
+                        end,
+                        head.chunks(),
+                        Optional.empty(),
+                        0,
+                        head.facts(),
+                        end))
+                : Optional.empty();
+    }
+
+    /**
+     * See {@link LogDirectories#salvage}.
+     *
+     * @param mayDownload false if a copy has already failed
+     */
+    public CompletableFuture<Optional<SalvageFile>> salvage(
+            Partition replica, long from, long to, boolean mayDownload) {
+        LogName log = new LogName(replica.topic(), replica.partition());
+        return call(salvages, () -> {
+            BucketState bucket = images.get().bucket();
+            BucketHead head = chunksOf(bucket, replica, from, to).orElse(null);
+            boolean copies = head == null || (mayDownload && head.chunks().sizeInBytes() <= downloadBytesMax(log));
+            return logs.salvageOffloaded(
+                    log, from, to, copies ? Optional.empty() : prefix(bucket, idOf(replica), head));
+        });
+    }
+
+    /** A complete file outlasts the bucket. A frozen cluster pins only what it must, because its keys may be read-only. */
+    private long downloadBytesMax(LogName log) {
+        long room = logs.get(log).map(open -> open.space().room()).orElse(0L);
+        return Freeze.isFrozen(images.get()) ? room / 2 : Math.min(DOWNLOAD_BYTES_MAX, room / DOWNLOAD_ROOM_DIVISOR);
+    }
+
+    private Optional<PinnedPrefix> prefix(BucketState bucket, PartitionId id, BucketHead head) throws BucketException {
+        String pin = pinName(
+                "salvage",
+                bucket.prefix(),
+                id.topicId(),
+                id.partition(),
+                head.generation(),
+                head.startOffset(),
+                head.endOffset());
+        return ChunkPrefixes.prefix(new BucketReader(store), id, head, head.startOffset(), head.endOffset())
+                .map(batches -> new PinnedPrefix(
+                        batches,
+                        new PinnedRange(
+                                        pin,
+                                        head.startOffset(),
+                                        batches.range().endOffset(),
+                                        batches.range().sizeInBytes())
+                                .header(),
+                        () -> pin(pin, bucket, id, head)));
+    }
+
+    /** A repeated attempt, and another replica, arrive at the same name. */
+    private static String pinName(String kind, Object... identity) {
+        return Points.keptPinName(
+                kind + "-" + UUID.nameUUIDFromBytes(Arrays.toString(identity).getBytes(StandardCharsets.UTF_8)));
+    }
+
+    private static String pinName(TailId key, Span span) {
+        return pinName("handover", key.topicId(), key.partition(), key.id(), span.from(), span.to());
+    }
+
+    private void pin(String name, BucketState bucket, PartitionId id, BucketHead head) throws BucketException {
+        if (points.pinsNamed(name).isEmpty()) {
+            points.pinHeads(name, bucket, Map.of(id, head));
+        }
+    }
+
+    /** Pins all that is offloaded of a handover's range, because links to the local part would leave the copy-back no space. */
+    CompletableFuture<PinnedRange> retain(Partition replica, TailId key, Span gap) {
+        return call(handovers, () -> {
+            BucketState bucket = images.get().bucket();
+            BucketHead head = chunksOf(bucket, replica, gap.from(), gap.to())
+                    .orElseThrow(() -> new IOException("the log of " + replica + " is changing"));
+            // An emptied bucket would accept the pin.
+            BucketReader reader = new BucketReader(store);
+            reader.pieces(idOf(replica), ChunkPrefixes.chunkAt(reader, idOf(replica), head, head.endOffset() - 1));
+            String pin = pinName(key, new Span(gap.from(), head.endOffset()));
+            pin(pin, bucket, idOf(replica), head);
+            return new PinnedRange(
+                    pin,
+                    new PinnedLog(store, pin).startOffset(),
+                    head.endOffset(),
+                    head.chunks().sizeInBytes());
+        });
+    }
+
+    /** The buffer is empty if no batch of the span ends at or above the offset. */
+    CompletableFuture<ByteBuffer> read(TailId key, Span span, long offset) {
+        return call(handovers, () -> {
+            PinnedLog log = new PinnedLog(store, pinName(key, span));
+            return log.first(Math.max(offset, log.startOffset()), span.to());
+        });
+    }
+
+    /** A pin under another prefix stays, because this cluster may be a copy of the one that needs it. */
+    CompletableFuture<Void> release(TailId key, Span span) {
+        return call(handovers, () -> {
+            store.delete(points.pinsNamed(pinName(key, span)).stream()
+                    .filter(pin ->
+                            pin.point().prefix().equals(images.get().bucket().prefix()))
+                    .map(Points.Pin::path)
+                    .toList());
+            return null;
+        });
+    }
+
+    private static <T> CompletableFuture<T> call(ExecutorService threads, BucketCall<T> work) {
+        return Flow.attempt(() -> CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        if (threads.isShutdown()) {
+                            throw new IOException("the broker is shutting down");
+                        }
+                        return work.call();
+                    } catch (IOException e) {
+                        throw new Refused(
+                                Errors.KAFKA_STORAGE_ERROR.code(),
+                                "the offloaded records cannot be kept or read in the bucket: " + e.getMessage());
+                    }
+                },
+                threads));
+    }
+
+    /** Does not interrupt, because that would close a segment's file. */
+    @Override
+    public void close() {
+        salvages.shutdown();
+        handovers.shutdown();
+        store.close();
+    }
+}
