@@ -44,10 +44,11 @@ public final class SalvageLoop implements AutoCloseable {
         }
         // A local copy needs no bucket. It fails if the disk is too small, or if its segments are evicted meanwhile.
         return run(partition, () -> partitions.salvage(partition, from, to))
-                .exceptionallyCompose(failure ->
-                        offloaded.isPresent() && !closed && offloaded.get().has(partition, from)
-                                ? copyOffloaded(partition, from, to, !(failure instanceof StorageFault))
-                                : CompletableFuture.failedFuture(failure));
+                .exceptionallyCompose(failure -> offloaded.isPresent()
+                                && !(failure instanceof IllegalArgumentException)
+                                && offloaded.get().has(partition, from)
+                        ? copyOffloaded(partition, from, to, !(failure instanceof StorageFault))
+                        : CompletableFuture.failedFuture(failure));
     }
 
     private CompletableFuture<Optional<SalvageFile>> copyOffloaded(

@@ -39,7 +39,7 @@ import org.apache.kafka.common.protocol.Errors;
  * Only this class's threads wait for the bucket. Thread-safe.
  */
 public final class OffloadedRanges implements AutoCloseable {
-    private static final long DOWNLOAD_BYTES_MAX = 64 << 20;
+    private static final int DOWNLOAD_BYTES_MAX = 64 << 20;
 
     /** All partitions of a topic may be salvaged at once. */
     private static final int DOWNLOAD_ROOM_DIVISOR = 100;
@@ -116,7 +116,8 @@ public final class OffloadedRanges implements AutoCloseable {
     /** A complete file outlasts the bucket. A frozen cluster pins only what it must, because its keys may be read-only. */
     private long downloadBytesMax(LogName log) {
         long room = logs.get(log).map(open -> open.space().room()).orElse(0L);
-        return Freeze.isFrozen(images.get()) ? room / 2 : Math.min(DOWNLOAD_BYTES_MAX, room / DOWNLOAD_ROOM_DIVISOR);
+        int share = (int) Math.min(Integer.MAX_VALUE, room / DOWNLOAD_ROOM_DIVISOR);
+        return Freeze.isFrozen(images.get()) ? room / 2 : Math.min(DOWNLOAD_BYTES_MAX, share);
     }
 
     private Optional<PinnedPrefix> prefix(BucketState bucket, PartitionId id, BucketHead head) throws BucketException {

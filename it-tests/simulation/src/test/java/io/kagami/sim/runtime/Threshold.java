@@ -5,6 +5,7 @@ public enum Threshold {
     JOURNAL_LOGS_MIN("log/OffsetFiles", "store"),
     BACKLOG_BYTES_MIN("broker/partition/SpaceGate", "appendMirrored"),
     ARENA_BYTES("log/disk/AlignedBuffers", "grow"),
+    DOWNLOAD_BYTES_MAX("broker/mirror/retain/OffloadedRanges", "downloadBytesMax"),
     OBJECT_BYTES_MAX("broker/bucket/upload/Uploader$Limits", "of");
 
     final String type;

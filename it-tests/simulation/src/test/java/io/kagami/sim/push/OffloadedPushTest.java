@@ -1,0 +1,119 @@
+package io.kagami.sim.push;
+
+import static io.kagami.sim.mirror.Operator.ok;
+import static io.kagami.sim.mirror.TargetWorld.TOPIC;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.sim.Seeds;
+import io.kagami.sim.bucket.SimBucket;
+import io.kagami.sim.runtime.Threshold;
+import io.kagami.sim.world.World;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The push and the handover of records that only the bucket has. */
+class OffloadedPushTest {
+    private SimBucket bucket;
+
+    private void simulate(int nodes, boolean onceMirrored, Consumer<PushWorld> scenario) {
+        Map<String, String> settings = new TreeMap<>(SimBucket.settings(1_000, 5_000));
+        settings.putAll(Map.of(
+                "log.local.retention.ms",
+                "1000",
+                "log.roll.ms",
+                "1000",
+                "log.retention.check.interval.ms",
+                "1000",
+                "remote.log.storage.system.enable",
+                "true"));
+        Seeds.forEach(
+                1,
+                seed -> World.run(seed, simulated -> {
+                    simulated.scheduler().hooks().lower(Threshold.OBJECT_BYTES_MAX, 2_048);
+                    bucket = new SimBucket(simulated);
+                    PushWorld world = new PushWorld(simulated, nodes, settings);
+                    if (onceMirrored) {
+                        world.mirrorTopic();
+                        world.drain();
+                    } else {
+                        world.createLocalTopic(3);
+                    }
+                    world.mirror.setTopicConfig(TOPIC, "remote.storage.enable", "true");
+                    world.writer.write(30);
+                    world.mirror.run(2_000);
+                    long end = world.mirror.log(TOPIC, 0).end();
+                    world.writer.produce(0);
+                    world.mirror.await("the eviction", () -> simulated.nodes().stream()
+                            .allMatch(node -> node.partitions()
+                                            .replica(TOPIC, 0)
+                                            .orElseThrow()
+                                            .view()
+                                            .localStartOffset()
+                                    >= end));
+                    ok(world.operator.push(TOPIC));
+                    assertThat(world.awaitPushed()).isEmpty();
+                    scenario.accept(world);
+                }));
+    }
+
+    private boolean isPinned() {
+        return bucket.keys().stream().anyMatch(key -> key.startsWith("pins/"));
+    }
+
+    /** The target serves nothing of what was pushed, and the points that had it expire. */
+    private EarlyOutage handOverAndLoseTheTarget(PushWorld world) {
+        EarlyOutage outage = new EarlyOutage(world);
+        Push push = world.mirror.topic(TOPIC).push();
+        outage.handOver(log -> Math.max(
+                log.start,
+                push.partitions()
+                        .get(world.source.logs(TOPIC).indexOf(log))
+                        .origin()
+                        .startOffset()));
+        world.mirror.run(30_000);
+        assertThat(isPinned()).isTrue();
+        outage.strike(EarlyOutage.Kind.TARGET_DOWN);
+        return outage;
+    }
+
+    @Test
+    void theCopyBackReleasesThePins() {
+        simulate(3, true, world -> {
+            world.commitOffsets();
+            world.handOver();
+            new EarlyOutage(world).awaitNoFiles();
+            assertThat(isPinned()).isFalse();
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, false", "3, true"})
+    void aFailoverRestoresThePinnedRecordsAfterARestart(int nodes, boolean onceMirrored) {
+        simulate(nodes, onceMirrored, world -> {
+            EarlyOutage outage = handOverAndLoseTheTarget(world);
+            world.mirror.crash(true);
+            outage.failOver();
+            assertThat(isPinned()).isFalse();
+        });
+    }
+
+    @Test
+    void aFailoverWithoutTheBucketKeepsThePinsForSalvageFiles() {
+        simulate(1, true, world -> {
+            EarlyOutage outage = handOverAndLoseTheTarget(world);
+            bucket.faults = call -> SimBucket.Result.OUTAGE;
+            world.insist(() -> world.operator.stop(TOPIC, Permit.FORCE));
+            bucket.faults = call -> SimBucket.Result.SUCCESS;
+            outage.awaitNoFiles();
+            assertThat(EarlyOutage.files(world.simulated.nodes().get(0), "salvage/t0-0"))
+                    .isNotEmpty();
+            assertThat(isPinned()).isTrue();
+        });
+    }
+}
