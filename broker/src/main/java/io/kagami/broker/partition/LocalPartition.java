@@ -88,10 +88,11 @@ final class LocalPartition implements Replica {
     private boolean handingOver;
 
     private final PendingTruncation truncation;
+    private final PrefixRebuild rebuild;
 
     /**
      * @param log null when there is none: the partition is offline then
-     * @param onTruncated called when {@link #truncatedIndex} has changed
+     * @param onTruncated called when {@link #truncatedIndex} has changed, or a withheld leader can report it
      */
     LocalPartition(
             String topic,
@@ -106,9 +107,11 @@ final class LocalPartition implements Replica {
             LocalNode node,
             SpaceGate space,
             RemovalHolds holds,
+            Partitions partitions,
             Runnable onTruncated) {
         this.topic = topic;
         this.truncation = new PendingTruncation(node, onTruncated);
+        this.rebuild = new PrefixRebuild(this, partitions, node.id(), onTruncated);
         this.topicId = topicId;
         this.number = number;
         this.loop = loop;
@@ -276,6 +279,11 @@ final class LocalPartition implements Replica {
 
     ReplicaBackup backup() {
         return backup;
+    }
+
+    /** See {@link PrefixRebuild#obstacle}. */
+    Optional<String> awaitedBucket() {
+        return offline ? Optional.empty() : rebuild.obstacle();
     }
 
     MirrorWrites mirrorWrites() {
@@ -531,10 +539,15 @@ final class LocalPartition implements Replica {
 
     /** Runs before the replica acts on the image. An offline log is truncated when it returns. */
     private void applyPendingTruncation(Mirroring mirroring) {
+        upkeep(online -> rebuild.followStart());
         truncation
                 .due(mirroring)
                 .ifPresent(pending -> upkeep(online ->
                         truncation.applied(pending, remover.applyStored(pending.truncation()), this::flushed)));
+    }
+
+    private void checkOffloadedRange(PartitionImage image) {
+        rebuild.check(image, truncation.due(image.mirroring()).map(Mirroring.Pending::truncation));
     }
 
     /** Whether a disk of the cluster is or recently was full. */
@@ -650,6 +663,7 @@ final class LocalPartition implements Replica {
         mirrorWrites.follow(topicImage, role.image(), image);
         leaderEpoch = Math.max(leaderEpoch, image.leaderEpoch());
         switchTo(modeOf(image));
+        upkeep(online -> checkOffloadedRange(image));
         applyPendingTruncation(image.mirroring());
         role.follow(image, minIsr, offline ? null : log.view());
         wakeAll();
@@ -816,8 +830,9 @@ final class LocalPartition implements Replica {
             found.reconfigure(options);
             log = found;
             role.replaced(found.view());
-            offline = false;
             truncation.reopened();
+            checkOffloadedRange(role.image());
+            offline = false;
             applyPendingTruncation(role.image().mirroring());
             int renewed = renewals + 1; // one writer
             renewals = renewed;

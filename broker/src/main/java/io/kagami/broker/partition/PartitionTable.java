@@ -12,6 +12,7 @@ import io.kagami.broker.metadata.core.ReplicationPolicy;
 import io.kagami.broker.metadata.core.TopicChange;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.metadata.core.Uuids;
+import io.kagami.broker.network.check.NodeFinding;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.broker.partition.core.FullDisks;
 import io.kagami.log.LogDirectory;
@@ -22,6 +23,9 @@ import io.kagami.log.PartitionLog;
 import io.kagami.log.RemoteLog;
 import io.kagami.log.SalvageFile;
 import io.kagami.log.StorageFault;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.FindingKind;
+import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -149,6 +153,19 @@ public final class PartitionTable implements Partitions {
     @Override
     public Collection<Partition> all() {
         return List.copyOf(byName.values());
+    }
+
+    /** The partitions that this broker cannot lead before it has read the bucket. */
+    public List<NodeFinding> findings() {
+        return byName.values().stream()
+                .flatMap(each -> each.awaitedBucket().stream()
+                        .map(reason -> new NodeFinding(
+                                Severity.ERROR,
+                                FindingKind.REPLICAS.name(),
+                                each.topic(),
+                                each.partition(),
+                                StatusCode.LEADER_AWAITS_BUCKET.of(reason))))
+                .toList();
     }
 
     /** Fetches that wait, over all partitions. */
@@ -389,6 +406,7 @@ public final class PartitionTable implements Partitions {
                 node,
                 space,
                 holds,
+                this,
                 () -> onTruncated.run());
     }
 

@@ -59,6 +59,7 @@ public final class ReplicaRole {
     private volatile int minIsr;
     private volatile BackupSource.Term term = new BackupSource.Term(0, 0);
     private volatile int tenure = Partition.NOT_LEADER;
+    private volatile boolean withheld;
     /** Null with one replica. */
     private volatile Watermarks watermarks;
 
@@ -174,7 +175,27 @@ public final class ReplicaRole {
 
     /** Whether the log may grow; see {@link PartitionImage#settled}. */
     boolean settled() {
-        return image.settled(node.id());
+        return image.settled(node.id()) && !withheld;
+    }
+
+    /** Whether the replica is elected, but acts as no leader until it has its offloaded range. */
+    public boolean isWithheld() {
+        return withheld;
+    }
+
+    /** On the loop. */
+    void withhold(boolean due) {
+        withheld = due;
+        if (due) {
+            resign();
+        }
+    }
+
+    /** On the loop. */
+    void resume(LogView view) {
+        withheld = false;
+        follow(image, minIsr, view);
+        announceChange();
     }
 
     /** See {@link ReplicaState#apart}. */
@@ -210,7 +231,7 @@ public final class ReplicaRole {
     void follow(PartitionImage next, int nextMinIsr, LogView view) {
         List<Runnable> after = new ArrayList<>();
         synchronized (this) {
-            int nextTenure = next.ledBy(node.id()) ? next.electedEpoch() : Partition.NOT_LEADER;
+            int nextTenure = next.ledBy(node.id()) && !withheld ? next.electedEpoch() : Partition.NOT_LEADER;
             if (nextTenure != tenure) {
                 failAll(notLeader(), after);
                 guard = new CompactionGuard();
@@ -326,7 +347,7 @@ public final class ReplicaRole {
     }
 
     public synchronized Optional<IsrChange> isrChange(Brokers brokers, long startOffset, long lagMaxMs) {
-        return state == null
+        return state == null || withheld
                 ? Optional.empty()
                 : state.isrChange(brokers, startOffset, node.nowMs().getAsLong(), lagMaxMs);
     }
@@ -394,7 +415,7 @@ public final class ReplicaRole {
         abort(notLeader(), tenure);
     }
 
-    /** The replica is deleted. */
+    /** The replica is deleted or withheld. */
     void resign() {
         abort(notLeader(), Partition.NOT_LEADER);
     }

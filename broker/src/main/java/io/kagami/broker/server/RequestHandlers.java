@@ -418,6 +418,7 @@ public final class RequestHandlers {
                         node.clocks().wall()));
         if (config.cluster().broker()) {
             findings.add(backup::findings);
+            findings.add(partitions::findings);
             exposition.addBackup(backup);
             storage.reads().ifPresent(exposition::addBucketReads);
         }

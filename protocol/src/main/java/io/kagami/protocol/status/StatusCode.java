@@ -620,6 +620,9 @@ public enum StatusCode {
     BUCKET_LACKS_OFFLOADED(
             "{url} has none of the objects with the offloaded records of {topics}, so the backup waits",
             Remedy.RESTORE_BUCKET),
+    LEADER_AWAITS_BUCKET(
+            "the leader must rebuild its log from the offloaded records, and serves no client until it can read them: {reason}",
+            Remedy.RESTORE_BUCKET),
     BACKUP_NOT_SHARED("it does not find the objects that node {coordinator} sees in {url}", Remedy.SHARE_BUCKET),
     BACKUP_DIRECTORY_EMPTY("{url} has none of the points that the cluster has stored there", Remedy.MOUNT_BUCKET),
     BACKUP_STEP_FAILED("a step of the backup failed, and is retried: {reason}"),

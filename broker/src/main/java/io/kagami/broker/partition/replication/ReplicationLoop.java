@@ -262,9 +262,11 @@ public final class ReplicationLoop implements AutoCloseable {
 
     /** The replica's image can be ahead of the published one, whose reports are then obsolete. */
     private boolean mayNeedReport(Replica replica) {
+        // The others would truncate or discard their logs on the word of a withheld leader.
         return replica.mode() == Partition.Mode.OFFLINE
                 || replica.role().unreported() != null
-                || BrokerReports.mayConcern(replica.role().image(), cluster.nodeId());
+                || (BrokerReports.mayConcern(replica.role().image(), cluster.nodeId())
+                        && !replica.role().isWithheld());
     }
 
     /** A single node has pending truncations only after a handover, or a recovery from a larger cluster. */
