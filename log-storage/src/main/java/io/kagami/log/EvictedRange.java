@@ -35,9 +35,8 @@ public record EvictedRange(
         return new EvictedRange(start, end, Math.round(share * sizeInBytes), maxTimestampMs, epochs);
     }
 
-    /** Retention treats the range as one segment. It decides by the size of what remains, so the capped size changes nothing. */
+    /** For retention while the chunks are unknown. */
     SegmentFacts asSegment() {
-        return new SegmentFacts(
-                startOffset, endOffset, (int) Math.min(Integer.MAX_VALUE, sizeInBytes), 0, -1, maxTimestampMs);
+        return new SegmentFacts(startOffset, endOffset, sizeInBytes, 0, -1, maxTimestampMs);
     }
 }

@@ -1,5 +1,6 @@
 package io.kagami.log;
 
+import io.kagami.log.clean.core.SegmentFacts;
 import io.kagami.log.core.EpochHistory;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -44,6 +45,11 @@ public interface LogView {
 
     /** The size of the whole log, including its evicted range. */
     long sizeInBytes();
+
+    /** The segments on this disk, the active one last. */
+    default List<SegmentFacts> facts() {
+        return List.of();
+    }
 
     /** The size of the segments on this disk. */
     default long localSizeInBytes() {

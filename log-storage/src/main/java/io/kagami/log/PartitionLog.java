@@ -148,7 +148,7 @@ public interface PartitionLog {
 
     /**
      * Durably removes the whole segments below the offset from this disk. The start offset, leader epochs and producers stay. The caller must have
-     * another copy of the records, and must know that the directory has format version 9. The last batch stays, and so does everything from the first
+     * another copy of the records, and must know that the directory has format version 9. The active segment stays, and so does everything from the first
      * unresolved damage on. A compacted log evicts nothing.
      */
     default void evictBelow(long offset) {}
@@ -177,6 +177,9 @@ public interface PartitionLog {
     /** Rolls the active segment when it has been filling for longer than its options allow, by its records and by the clock. */
     void rollIfDue(long nowMs);
 
+    /** Ends the segment with this base offset, if it is the active one and has a batch. */
+    default void rollIfActive(long baseOffset) {}
+
     /** Forgets producers that have been idle for as long as the options say; how many. Never one with an open transaction. */
     int expireProducers(long nowMs);
 
@@ -189,7 +192,11 @@ public interface PartitionLog {
      */
     RetentionPlan retain(long nowMs, long bound);
 
-    /** The log start offset that {@link #retain} would lead to. */
+    /**
+     * The log start offset that {@link #retain} would lead to.
+     *
+     * @throws NotLocalException from both methods, if only a part of the evicted range can go, and its chunks are unknown
+     */
     default long retainedFrom(long nowMs, long bound) {
         return view().startOffset();
     }

@@ -28,6 +28,10 @@ final class RemovedSegments {
     /** Longer than anybody works with one view, but for replays of whole logs, which ask for new ones. */
     private static final long READABLE_MS = 30_000;
 
+    /** As a delay: the space is needed, and a reader with a stale view finds the batches in a new one. */
+    static final long PROMPTLY = -1;
+
+    private static final long BRIEFLY_READABLE_MS = 250;
     /** Each holds a file descriptor and mapped indexes, unless it is evicted. */
     private static final int OPEN_MAX = 1_000;
 
@@ -57,14 +61,18 @@ final class RemovedSegments {
         synchronized (this) {
             doomed.add(new Doomed(disk, directory, segment.baseOffset(), Pause.of(nowMs, delayMs)));
         }
-        keepOpen(segment, nowMs);
+        keepOpen(segment, Pause.of(nowMs, delayMs == PROMPTLY ? BRIEFLY_READABLE_MS : READABLE_MS));
     }
 
     /** Takes over a detached segment whose files somebody else removes. */
     void keepOpen(Segment segment, long nowMs) {
+        keepOpen(segment, Pause.of(nowMs, READABLE_MS));
+    }
+
+    private void keepOpen(Segment segment, Pause readable) {
         List<Segment> oldest = new ArrayList<>();
         synchronized (this) {
-            open.add(new Open(segment, Pause.of(nowMs, READABLE_MS)));
+            open.add(new Open(segment, readable));
             while (open.size() > OPEN_MAX) {
                 oldest.add(open.remove().segment());
             }
@@ -93,9 +101,7 @@ final class RemovedSegments {
                     each.remove();
                 }
             }
-            while (!open.isEmpty() && open.peek().kept().isOver(nowMs)) {
-                unread.add(open.remove().segment());
-            }
+            open.removeIf(each -> each.kept().isOver(nowMs) && unread.add(each.segment()));
         }
         unread.forEach(RemovedSegments::release);
         if (!due.isEmpty()) {

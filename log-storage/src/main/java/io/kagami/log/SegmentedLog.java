@@ -428,6 +428,15 @@ final class SegmentedLog implements PartitionLog {
     }
 
     @Override
+    public void rollIfActive(long baseOffset) {
+        requireOnline();
+        if (chain.active().baseOffset() == baseOffset && chain.active().size() > 0) {
+            roll(clock.millis());
+            publish();
+        }
+    }
+
+    @Override
     public void truncateTo(long newEnd) {
         requireOnline();
         if (newEnd < startOffset || (newEnd == startOffset && newEnd < view.localStartOffset())) {
@@ -653,7 +662,11 @@ final class SegmentedLog implements PartitionLog {
         try {
             // what the dropped batches said of their producers is nowhere else
             snapshots.write();
-            chain.delete(dropped, clock.millis(), options.retention().fileDeleteDelayMs());
+            boolean evicted = startOffset < eviction.stored().endOffset();
+            chain.delete(
+                    dropped,
+                    clock.millis(),
+                    evicted ? RemovedSegments.PROMPTLY : options.retention().fileDeleteDelayMs());
             // after their segments: one that a power cut brings back needs what came before it, an open transaction
             // above all
             snapshots.removeBelow(chain.list().get(0).baseOffset());
@@ -678,6 +691,15 @@ final class SegmentedLog implements PartitionLog {
         List<SegmentFacts> facts = view.facts();
         if (!view.evicted().isEmpty()) {
             facts.add(0, view.evicted().asSegment());
+            RetentionPlan whole = RetentionPlan.of(facts, startOffset, Math.min(bound, endOffset), limits, nowMs);
+            // Whatever frees local segments works without the bucket.
+            if (whole.segments() > 0
+                    || bound <= startOffset
+                    || !policy.enabled()
+                    || Math.max(policy.ms(), policy.bytes()) < 0) {
+                return whole;
+            }
+            facts = view.parts();
         }
         return RetentionPlan.of(facts, startOffset, Math.min(bound, endOffset), limits, nowMs);
     }

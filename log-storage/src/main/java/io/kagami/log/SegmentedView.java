@@ -193,8 +193,8 @@ final class SegmentedView implements LogView {
         return segments;
     }
 
-    /** What cleaning needs to know of the segments, the active one last. */
-    List<SegmentFacts> facts() {
+    @Override
+    public List<SegmentFacts> facts() {
         List<SegmentFacts> facts = new ArrayList<>(segments.count());
         for (int i = 0; i < segments.count(); i++) {
             Segment segment = segments.get(i);
@@ -266,13 +266,26 @@ final class SegmentedView implements LogView {
                         .noneMatch(range -> range.isPending() || range.isUnrecordedLoss());
     }
 
+    /** What retention chooses from: the chunks of the evicted range, and then the segments. */
+    List<SegmentFacts> parts() {
+        List<SegmentFacts> parts = new ArrayList<>();
+        if (isEvicted(startOffset)) {
+            for (SegmentFacts part : remote.map(copy -> copy.parts(startOffset, evicted.endOffset()))
+                    .orElse(List.of(evicted().asSegment()))) {
+                // Format v0 has no timestamps, and must not count as old.
+                long largestMs = part.largestTimestampMs() < 0 ? evicted.maxTimestampMs() : part.largestTimestampMs();
+                parts.add(new SegmentFacts(part.baseOffset(), part.endOffset(), part.sizeInBytes(), 0, -1, largestMs));
+            }
+        }
+        parts.addAll(facts());
+        return parts;
+    }
+
     /** The evicted range after {@link PartitionLog#evictBelow}. */
     EvictedRange evictedBelow(long offset) {
         EvictedRange range = evicted();
         List<SegmentFacts> facts = facts();
-        for (int i = segments.floor(startOffset);
-                isSettled(i) && endOffsetOf(i) <= Math.min(offset, endOffset - 1);
-                i++) {
+        for (int i = segments.floor(startOffset); isSettled(i) && endOffsetOf(i) <= offset; i++) {
             range = new EvictedRange(
                     startOffset,
                     endOffsetOf(i),

@@ -228,10 +228,10 @@ class EvictionTest {
     }
 
     @Test
-    void theLastBatchAndSuspectSegmentsStay() {
-        log.truncateTo(6);
+    void theActiveAndSuspectSegmentsStay() {
+        log.truncateTo(5);
         log.evictBelow(Long.MAX_VALUE);
-        assertThat(offsets(log)).isEqualTo("0 4 6");
+        assertThat(offsets(log)).isEqualTo("0 4 5");
         fill(log).integrity().orElseThrow().suspect(4);
         log.evictBelow(Long.MAX_VALUE);
         assertThat(offsets(log)).isEqualTo("0 4 8");

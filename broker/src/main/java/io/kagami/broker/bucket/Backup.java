@@ -1,6 +1,7 @@
 package io.kagami.broker.bucket;
 
 import io.kagami.broker.bucket.collect.Upkeep;
+import io.kagami.broker.bucket.offload.OffloadLoop;
 import io.kagami.broker.bucket.read.BucketReads;
 import io.kagami.broker.bucket.round.AccessCalls;
 import io.kagami.broker.bucket.round.BackupStatus;
@@ -20,6 +21,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** The backup on one broker. Neither its start nor its shutdown waits for the bucket. Thread-safe. */
@@ -30,6 +32,7 @@ public final class Backup implements AutoCloseable {
     private final Optional<Uploader> uploader;
     private final Optional<Upkeep> upkeep;
     private final RoundLoop rounds;
+    private final Optional<OffloadLoop> offload;
 
     /** @param config empty without {@code bucket.url}; such a broker only reports that, and ends a backup that no broker has any more */
     public Backup(
@@ -56,6 +59,8 @@ public final class Backup implements AutoCloseable {
                 clock,
                 topicDefaults,
                 prefix -> upkeep.ifPresent(local -> local.onRound(prefix)));
+        offload = uploader.map(local -> new OffloadLoop(
+                config.orElseThrow().url(), cluster, partitions, calls, local, rounds::hurryAfter, clock));
     }
 
     /** Empty if neither this broker nor its cluster has a bucket. */
@@ -64,6 +69,14 @@ public final class Backup implements AutoCloseable {
                 .map(status -> status.with(
                         reads.map(local -> local.findings(images.get())).orElse(List.of())))
                 .map(status -> status.with(upkeep.map(Upkeep::findings).orElse(List.of())));
+    }
+
+    public void limitUploads(LongSupplier bytesPerSecond) {
+        uploader.ifPresent(local -> local.limitRate(bytesPerSecond));
+    }
+
+    public List<NodeFinding> offloadFindings() {
+        return offload.map(OffloadLoop::findings).orElse(List.of());
     }
 
     public Optional<Upkeep> upkeep() {
@@ -76,6 +89,7 @@ public final class Backup implements AutoCloseable {
 
     @Override
     public void close() {
+        offload.ifPresent(OffloadLoop::close);
         rounds.close();
         upkeep.ifPresent(Upkeep::close);
         reads.ifPresent(BucketReads::close);

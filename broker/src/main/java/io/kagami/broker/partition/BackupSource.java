@@ -4,6 +4,7 @@ import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.log.LogView;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /** A replica as the backup to a bucket sees it. Any thread; no method waits for the disk or the partition's loop. */
 public interface BackupSource {
@@ -33,6 +34,12 @@ public interface BackupSource {
     long committedEnd();
 
     boolean isCompacted();
+
+    /** Whether its chunks may become the only copy. */
+    boolean offloads();
+
+    /** Completes on another thread, when all that is appended now is durable. */
+    CompletionStage<Void> flush();
 
     /** Equal for the logs of one directory, which may all hang together. */
     Object disk();

@@ -87,6 +87,13 @@ public final class LogUpkeep {
         return all;
     }
 
+    public List<Evictable> evictables() {
+        return partitions.stream()
+                .filter(each -> each.mode() != Mode.OFFLINE && each.backup().offloads())
+                .map(each -> new Evictable(each, holds))
+                .toList();
+    }
+
     private static void requireOnline(PartitionLog log) {
         if (log.offline()) {
             throw new StorageFault("log " + log.name() + " failed while it was compacted", null);

@@ -477,6 +477,16 @@ public final class PartitionTable implements Partitions {
         space.update(now);
     }
 
+    public UploadGate uploadGate() {
+        return space.uploads();
+    }
+
+    /** Whether the partition's mirror waits until a disk of the cluster has evicted offloaded segments. Any thread. */
+    public boolean awaitsUpload(PartitionId id) {
+        LocalPartition local = byId.get(new Key(id.topicId(), id.partition()));
+        return space.uploads().delays(id, local == null ? null : local.log());
+    }
+
     public CleaningGate cleaning() {
         return cleaning;
     }

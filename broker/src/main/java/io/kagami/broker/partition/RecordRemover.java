@@ -10,6 +10,7 @@ import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
 import io.kagami.log.LogPrefix;
 import io.kagami.log.LogView;
+import io.kagami.log.NotLocalException;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.StartDigest;
 import io.kagami.log.clean.Cleaned;
@@ -207,13 +208,47 @@ public final class RecordRemover {
         }
     }
 
-    /** Deletes the segments that are too old or too many. */
+    /** The caller knows that the bucket has the records. */
+    void evictBelow(long offset) {
+        long from = partition.view().localStartOffset();
+        partition.log().evictBelow(Math.min(offset, bound(Reason.EVICTION)));
+        report(Level.DEBUG, Reason.EVICTION, new Extent(from, partition.view().localStartOffset()));
+    }
+
+    /** Deletes the chunks and segments that are too old or too many. */
     void retain(long nowMs) {
+        long startOffset = partition.view().startOffset();
+        Runnable again = () -> partition.queueUpkeep(log -> retain(nowMs));
+        try {
+            // A follower of a mirror partition only follows its leader's log start.
+            if (isLeader() || !partition.isReadOnly()) {
+                retainKnownParts(nowMs);
+            }
+            // Only the oldest index page is known chunk by chunk.
+            if (partition.view().startOffset() > startOffset
+                    && !partition.view().evicted().isEmpty()) {
+                again.run();
+            }
+        } catch (NotLocalException e) {
+            if (e.isDownloading()) {
+                e.ended().thenRun(again);
+            } else {
+                LOG.debug("The retention of {} waits for the bucket: {}", partition, e.getMessage());
+            }
+        }
+    }
+
+    private void retainKnownParts(long nowMs) {
         PartitionLog log = partition.log();
         long bound = bound(Reason.RETENTION);
         Extent extent = extentOf(Removal.below(log.retainedFrom(nowMs, bound), Reason.RETENTION));
         keepDigest(extent.endOffset());
-        log.retain(nowMs, bound);
+        if (log.view().evicted().isEmpty()) {
+            log.retain(nowMs, bound);
+        } else if (!extent.isEmpty()) {
+            // A second plan could differ from that of the digest, because it depends on a cache.
+            log.deleteBelow(extent.endOffset());
+        }
         if (!extent.isEmpty()) {
             partition.role().announceChange();
         }
@@ -223,7 +258,7 @@ public final class RecordRemover {
     private void keepDigest(long startOffset) {
         PartitionLog log = partition.log();
         if (partition.isReadOnly() && startOffset > log.view().startOffset()) {
-            log.keepDigest(StartDigests.before(log, startOffset));
+            StartDigests.keep(partition, startOffset);
         }
     }
 

@@ -98,7 +98,7 @@ final class RemovalHolds {
                 .isPresent();
     }
 
-    private CutHold cut(Partition partition) {
+    CutHold cut(Partition partition) {
         return cleaning.hold(image.get(), partition.topicId(), partition.partition());
     }
 

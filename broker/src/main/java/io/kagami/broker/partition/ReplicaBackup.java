@@ -86,6 +86,16 @@ final class ReplicaBackup implements BackupSource {
     }
 
     @Override
+    public boolean offloads() {
+        return partition.log() != null && partition.log().options().tiering().enabled();
+    }
+
+    @Override
+    public CompletionStage<Void> flush() {
+        return partition.force();
+    }
+
+    @Override
     public Object disk() {
         return partition.log().space();
     }

@@ -39,6 +39,7 @@ final class SpaceGate {
     private static final long REPLICATION_TIMEOUT_MS = 30_000;
 
     private final LocalNode node;
+    private final UploadGate uploads = new UploadGate();
 
     /**
      * The bytes that followers have yet to copy of what mirrors appended here. Other leaders are about as far ahead of this node, so mirrors
@@ -51,6 +52,10 @@ final class SpaceGate {
 
     SpaceGate(LocalNode node) {
         this.node = node;
+    }
+
+    UploadGate uploads() {
+        return uploads;
     }
 
     FullDisks disks() {
@@ -98,12 +103,13 @@ final class SpaceGate {
 
     /** How many leading bytes of a mirror's batches may be appended now. Unless it is 0, {@link #appendMirrored} must follow. */
     int claimMirrored(Replica replica, PartitionLog log, ByteBuffer batches) {
-        if (lacksReplicas(replica)) {
+        boolean offloads = log.options().tiering().enabled();
+        if (lacksReplicas(replica) || (offloads && uploads.delays(replica.id(), log))) {
             return 0;
         }
         DiskSpace space = log.space();
         long unreplicated = unreplicatedBytes.get();
-        long shareBytes = (space.room() - unreplicated) / (1 + followers(replica));
+        long shareBytes = (space.room() - unreplicated) / (1 + followers(replica)) / (offloads ? 2 : 1);
         int bytes = batches.remaining() <= shareBytes ? batches.remaining() : prefix(batches, shareBytes);
         if (bytes > shareBytes && unreplicated > 0) {
             return 0;

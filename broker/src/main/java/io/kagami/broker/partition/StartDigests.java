@@ -1,7 +1,10 @@
 package io.kagami.broker.partition;
 
+import io.kagami.log.LogName;
 import io.kagami.log.LogReader;
-import io.kagami.log.PartitionLog;
+import io.kagami.log.LogView;
+import io.kagami.log.NotLocalException;
+import io.kagami.log.StaleViewException;
 import io.kagami.log.StartDigest;
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.BatchWalker;
@@ -18,15 +21,33 @@ final class StartDigests {
 
     private StartDigests() {}
 
-    /** On the partition's loop, before the log start moves to the offset. */
-    static StartDigest before(PartitionLog log, long startOffset) {
-        return new StartDigest(startOffset, digest(log, startOffset - 1));
+    /** On the partition's loop, before the log start moves to the offset. No deletion waits for the bucket, so an evicted record's digest follows it. */
+    static void keep(LocalPartition partition, long startOffset) {
+        keep(partition, partition.view(), startOffset);
+    }
+
+    private static void keep(LocalPartition partition, LogView before, long startOffset) {
+        int digest = SameRecords.NO_DIGEST;
+        try {
+            digest = digest(partition.logName(), before, startOffset - 1);
+        } catch (NotLocalException download) {
+            BackupSource.Term term = partition.role().term();
+            download.ended()
+                    .thenRun(() -> partition.queueUpkeep(log -> {
+                        if (log.view().startOffset() == startOffset
+                                && partition.role().term().equals(term)) {
+                            keep(partition, before, startOffset);
+                            partition.role().announceChange();
+                        }
+                    }));
+        }
+        partition.log().keepDigest(new StartDigest(startOffset, digest));
     }
 
     /** A damaged segment must stay deletable, so a failed read does not fail the deletion. */
-    private static int digest(PartitionLog log, long offset) {
+    private static int digest(LogName log, LogView view, long offset) {
         try {
-            Optional<ByteBuffer> batch = LogReader.batchAt(log.view(), offset);
+            Optional<ByteBuffer> batch = LogReader.batchAt(view, offset);
             if (batch.isEmpty()) {
                 return SameRecords.NO_DIGEST;
             }
@@ -34,9 +55,12 @@ final class StartDigests {
                 throw new IOException("the batch is corrupt");
             }
             return SameRecords.digest(batch.get(), offset);
-        } catch (IOException | StorageFault e) {
+        } catch (IOException | StorageFault | StaleViewException | NotLocalException e) {
+            if (e instanceof NotLocalException miss && miss.isDownloading()) {
+                throw miss;
+            }
             LOG.atWarn()
-                    .addKeyValue("log", log.name())
+                    .addKeyValue("log", log)
                     .addKeyValue("offset", offset)
                     .setCause(e)
                     .log(

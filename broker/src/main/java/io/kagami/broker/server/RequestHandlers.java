@@ -418,6 +418,8 @@ public final class RequestHandlers {
                         node.clocks().wall()));
         if (config.cluster().broker()) {
             findings.add(backup::findings);
+            findings.add(backup::offloadFindings);
+            backup.limitUploads(() -> node.live().number(BrokerKey.REMOTE_COPY_RATE));
             findings.add(partitions::findings);
             exposition.addBackup(backup);
             storage.reads().ifPresent(exposition::addBucketReads);

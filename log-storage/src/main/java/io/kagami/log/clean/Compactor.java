@@ -147,7 +147,9 @@ public final class Compactor {
         private void look(Look each) throws IOException {
             for (int i = 0; i < round.facts().size() && round.facts().get(i).baseOffset() < to; i++) {
                 BatchScan scan = new BatchScan(
-                        round.sealed().get(i)::read, 0, round.facts().get(i).sizeInBytes());
+                        round.sealed().get(i)::read,
+                        0,
+                        Math.toIntExact(round.facts().get(i).sizeInBytes()));
                 while (scan.next() && scan.baseOffset() < to) {
                     int controlType = scan.control().type(); // may move the window
                     each.onBatch(scan.header(), scan.at(), controlType);

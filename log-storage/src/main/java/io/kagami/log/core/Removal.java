@@ -72,6 +72,8 @@ public record Removal(Reason reason, Shape shape, long offset, long announcedEnd
         LEADER_DELETION(Scope.REPLICA),
         /** A follower drops placeholders in order to fetch their offsets again. */
         DAMAGED_TAIL(Scope.REPLICA),
+        /** The bucket has the records, and they stay readable. */
+        EVICTION(Scope.REPLICA, Hold.UNCOMMITTED, Hold.FROZEN),
         REASSIGNMENT(Scope.REPLICA),
         /** The metadata does not know the log. Its directory is renamed and kept. */
         STRAY(Scope.REPLICA);

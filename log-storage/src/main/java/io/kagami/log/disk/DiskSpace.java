@@ -46,7 +46,13 @@ public final class DiskSpace {
      *
      * @param resumeBytes the free space at which leaders take records again
      */
-    public record Usage(Path directory, Level level, long freeBytes, long floorBytes, long resumeBytes) {
+    public record Usage(
+            Path directory, Level level, long freeBytes, long floorBytes, long resumeBytes, long capacityBytes) {
+        /** The free space above the floor. */
+        public long roomBytes() {
+            return Math.max(0, freeBytes - floorBytes);
+        }
+
         @Override
         public String toString() {
             return "No space left above the floor in " + directory + " (" + mebibytes(freeBytes) + " free, floor "
@@ -65,6 +71,7 @@ public final class DiskSpace {
     private final Runnable onLevelChange;
 
     private volatile Level level = Level.AVAILABLE;
+    private long capacityBytes;
     private long floorBytes;
     /** The last measurement, less the writes that it may not include. */
     private long freeBytes;
@@ -101,7 +108,7 @@ public final class DiskSpace {
 
     /** Does not access the disk. */
     public synchronized Usage usage() {
-        return new Usage(directory, level, Math.max(0, freeBytes), floorBytes, leadersResumeBytes);
+        return new Usage(directory, level, Math.max(0, freeBytes), floorBytes, leadersResumeBytes, capacityBytes);
     }
 
     /** The bytes that leaders may still write. */
@@ -170,6 +177,7 @@ public final class DiskSpace {
     /** @param includedBytes the claims that were written before the measurement began */
     private synchronized void update(Measurement now, long includedBytes) {
         long floorBefore = floorBytes;
+        capacityBytes = now.capacityBytes();
         floorBytes = now.capacityBytes() == 0 ? 0 : SpaceFloor.bytes(floorSetting.getAsLong(), now.capacityBytes());
         freeBytes = now.freeBytes() - (claimedBytes - includedBytes);
         unmeasuredBytes = floorBytes == 0

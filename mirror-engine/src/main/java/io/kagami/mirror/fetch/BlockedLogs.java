@@ -62,7 +62,11 @@ final class BlockedLogs {
     private void check() {
         scheduled = false;
         release(held, PartitionFetch::isLogBlocked);
-        release(full, part -> part.isWanted() && mirror.cluster().lacksSpace(part.id()));
+        release(
+                full,
+                part -> part.isWanted()
+                        && (mirror.cluster().lacksSpace(part.id())
+                                || mirror.cluster().awaitsUpload(part.id())));
         writing.removeIf(part -> !part.isWriting());
         writtenOff.retainAll(writing);
         List<PartitionFetch> blocked =

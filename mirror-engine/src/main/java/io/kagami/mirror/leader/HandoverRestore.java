@@ -34,6 +34,8 @@ final class HandoverRestore {
     /** How long a failover waits for a holder that it needs. It covers a restart. */
     private static final long PATIENCE_MS = 60_000;
 
+    private static final long UPLOAD_POLL_MS = 250;
+
     private final LeaderContext mirror;
     private final Flow flow;
     private final Flow.Gate chunks;
@@ -104,7 +106,10 @@ final class HandoverRestore {
     }
 
     private CompletableFuture<Void> restore(CopyBack copy, long stopId) {
-        return flow.iterate(!abandoned, more -> !more, more -> chunks.run(() -> appendNext(copy)))
+        return flow.iterate(
+                        !abandoned,
+                        more -> !more,
+                        more -> mirror.cluster().awaitsUpload(id) ? awaitUpload() : chunks.run(() -> appendNext(copy)))
                 .thenCompose(appended -> flow.on(mirror.local().force(id)))
                 .thenCompose(log -> {
                     // A record with an unknown outcome can still take effect, so the log must keep this end offset.
@@ -112,6 +117,12 @@ final class HandoverRestore {
                     return flow.on(retained.storeRestored(id, part.electedEpoch(), stopId, log.endOffset()));
                 })
                 .thenApply(stored -> null);
+    }
+
+    private CompletableFuture<Boolean> awaitUpload() {
+        requireCurrent();
+        part.note("restoring the handed-over records as fast as they are offloaded to the bucket");
+        return flow.delay(UPLOAD_POLL_MS).thenApply(waited -> true);
     }
 
     /** Completes with whether anything was appended. */

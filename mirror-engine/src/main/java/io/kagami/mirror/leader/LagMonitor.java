@@ -206,7 +206,9 @@ final class LagMonitor {
         if (fetch.mirroredEnd() < 0) {
             return Stall.LOG_OFFLINE;
         }
-        if (part.fetch().isLogBlocked() || mirror.cluster().lacksSpace(part.id())) {
+        if (part.fetch().isLogBlocked()
+                || mirror.cluster().lacksSpace(part.id())
+                || mirror.cluster().awaitsUpload(part.id())) {
             return Stall.LOG_BLOCKED;
         }
         if (part.reportedPhase() == Phase.FAILED

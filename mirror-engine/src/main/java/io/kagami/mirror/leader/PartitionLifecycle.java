@@ -510,6 +510,8 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
         }
         if (reportedPhase() == Phase.MIRRORING && mirror.cluster().lacksSpace(id)) {
             details.add(StatusCode.NO_SPACE.of());
+        } else if (reportedPhase() == Phase.MIRRORING && mirror.cluster().awaitsUpload(id)) {
+            details.add(StatusCode.OFFLOAD_BEHIND.of());
         }
         stall.filter(reason -> reason != Stall.FAILED).ifPresent(reason -> details.add(reason.notice()));
         alignment.retentionGap().ifPresent(details::add);

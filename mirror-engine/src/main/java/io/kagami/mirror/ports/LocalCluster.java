@@ -164,6 +164,9 @@ public interface LocalCluster {
     /** Whether a full disk, of any node, keeps the partition from taking records. Every node can tell. */
     boolean lacksSpace(MirrorPartition partition);
 
+    /** Whether the partition takes no mirrored records until older ones are offloaded. No disk is full then. */
+    boolean awaitsUpload(MirrorPartition partition);
+
     /** The names of the topic's partitions that cannot commit a write, because they have no leader or are below min ISR. */
     List<String> unavailablePartitions(String topic);
 

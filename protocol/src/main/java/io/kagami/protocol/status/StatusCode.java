@@ -629,6 +629,9 @@ public enum StatusCode {
     BACKUP_NO_LEADER("not backed up without a leader"),
     BACKUP_TOPIC_CHANGED("the topic, its leader or its log changed during the backup round, which is repeated"),
     BACKUP_BACKLOG("older records are still being uploaded"),
+    OFFLOAD_BEHIND("mirroring waits until the disks have offloaded older records to the bucket", Remedy.CHECK_BUCKET),
+    OFFLOADED_BEYOND_CUT(
+            "a consistent failover needs the bucket, because the records after the cut do not fit on the disk"),
     BACKUP_UPLOAD_SLOW("the upload did not finish within the backup round", Remedy.CHECK_BUCKET),
     BACKUP_AWAITS_REPLICAS("not backed up until the replicas have confirmed the leader's log", Remedy.CHECK_ISR),
     BACKUP_LOG_UNREADABLE("the log cannot be read for the backup: {reason}", Remedy.CHECK_DISK),

@@ -99,6 +99,11 @@ public final class RoundLoop implements AutoCloseable {
         }
     }
 
+    /** See {@link Turns#hurryAfter}. */
+    public void hurryAfter(long round) {
+        turns.hurryAfter(round);
+    }
+
     public Optional<BackupStatus> status() {
         return Optional.of(cluster.image())
                 .filter(this::hasBucket)

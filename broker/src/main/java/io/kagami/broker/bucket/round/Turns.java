@@ -4,6 +4,7 @@ import io.kagami.broker.metadata.core.BrokerImage;
 import io.kagami.broker.metadata.core.Brokers;
 import io.kagami.broker.metadata.core.BucketState;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Decides when a broker begins a round. The last coordinator goes first, unless it has failed, and the others follow at short intervals. This
@@ -20,10 +21,16 @@ final class Turns {
     private BucketState.Progress seen;
     private List<Integer> active = List.of();
     private long dueMs;
+    private final AtomicLong hurriedRound = new AtomicLong();
 
     Turns(int self, long intervalMs) {
         this.self = self;
         this.intervalMs = intervalMs;
+    }
+
+    /** The successor of this round is due at once, unless the round has failed. Any thread. */
+    void hurryAfter(long round) {
+        hurriedRound.accumulateAndGet(round, Math::max);
     }
 
     /** Must not be called during this broker's own round. */
@@ -49,6 +56,11 @@ final class Turns {
                 };
         if (retry) {
             dueMs = Math.min(dueMs, nowMs + RETRY_MS);
+        }
+        if (progress.storedRound() == progress.round()
+                && progress.round() > 0
+                && progress.round() == hurriedRound.get()) {
+            dueMs = Math.min(dueMs, nowMs);
         }
         active = nowActive;
         if (!active.contains(self)) {

@@ -19,6 +19,7 @@ import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /** Uploads chunks during and between rounds. The logs take turns, and those that a round waits for go first. Used on the uploader's loop. */
 final class ChunkUploads {
@@ -32,6 +33,12 @@ final class ChunkUploads {
     private final ChunkChain chain;
     private final BucketReader reader;
     private final int chunkBytes;
+    private final ReadBack readBack;
+    private LongSupplier bytesPerSecond = () -> Long.MAX_VALUE;
+    /** What the rate allows until the next poll. It is negative after a larger chunk. */
+    private double creditBytes;
+
+    private long creditedNanos = Platform.nanoTime() - TimeUnit.SECONDS.toNanos(1);
     private BucketState bucket = BucketState.NONE;
     private long untilNanos;
     private long resumeNanos;
@@ -43,7 +50,12 @@ final class ChunkUploads {
         this.lanes = lanes;
         this.chain = new ChunkChain(store);
         this.reader = reader;
+        this.readBack = new ReadBack(store, lanes);
         this.chunkBytes = chunkBytes;
+    }
+
+    void limitRate(LongSupplier limit) {
+        bytesPerSecond = limit;
     }
 
     /** Uploads stop after the given time, because nothing may commit or collect their objects without further rounds. */
@@ -61,7 +73,10 @@ final class ChunkUploads {
             }
         }
         long nowNanos = Platform.nanoTime();
-        lanes.pause(nowNanos < resumeNanos || nowNanos >= untilNanos);
+        double rate = (double) bytesPerSecond.getAsLong();
+        creditBytes = Math.min(rate, creditBytes + rate * (double) (nowNanos - creditedNanos) / 1e9);
+        creditedNanos = nowNanos;
+        lanes.pause(creditBytes < 0 || nowNanos < resumeNanos || nowNanos >= untilNanos);
         lanes.dispatch();
     }
 
@@ -93,6 +108,7 @@ final class ChunkUploads {
 
     /** Queues the log if a chunk may be due. */
     void offer(LedLog log) {
+        readBack.compare(log);
         if (log.turn == null && next(log).isPresent()) {
             Object turn = new Object();
             log.turn = turn;
@@ -175,28 +191,36 @@ final class ChunkUploads {
         ObjectKey key = ObjectBuilder.newKey(bucket.prefix(), bucket.round());
         run.onRead(contents, key.round());
         log.compactedTo = Math.max(log.compactedTo, contents.compactedTo());
-        return chain.store(log.source, link, range, key, lane).handle((chunk, failure) -> {
-            if (failure == null) {
-                bucketFailure = null;
-                backoffMs = 0;
-                run.onStored(contents, chunk);
-                if (log.isCurrent() && log.copy.renewal().equals(Optional.of(run))) {
-                    log.holdForRenewal();
-                }
-            } else {
-                run.onFailed(contents);
-                log.unreadBytes += chunkBytes;
-                if (Causes.of(failure) instanceof BucketException) {
-                    bucketFailure = failure;
-                    backOff();
-                } else {
-                    log.readFailure = failure;
-                }
-                endWait(log);
-            }
-            offer(log);
-            return null;
-        });
+        creditBytes -= chunkBytes - lane.arena().remaining();
+        if (creditBytes < 0) {
+            lanes.pause(true);
+        }
+        return chain.store(log.source, link, range, key, lane)
+                .thenCompose(chunk -> log.readsBack()
+                        ? lane.call(() -> readBack.chunk(log.source.id(), chunk, lane.arena()))
+                        : CompletableFuture.completedFuture(chunk))
+                .handle((chunk, failure) -> {
+                    if (failure == null) {
+                        bucketFailure = null;
+                        backoffMs = 0;
+                        run.onStored(contents, chunk);
+                        if (log.isCurrent() && log.copy.renewal().equals(Optional.of(run))) {
+                            log.holdForRenewal();
+                        }
+                    } else {
+                        run.onFailed(contents);
+                        log.unreadBytes += chunkBytes;
+                        if (Causes.of(failure) instanceof BucketException) {
+                            bucketFailure = failure;
+                            backOff();
+                        } else {
+                            log.readFailure = failure;
+                        }
+                        endWait(log);
+                    }
+                    offer(log);
+                    return null;
+                });
     }
 
     private void backOff() {

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
@@ -126,6 +127,11 @@ final class Lanes {
             running++;
             next.run();
         }
+    }
+
+    /** Brings a result from another thread to the loop. It takes no lane. */
+    <T> CompletableFuture<T> onLoop(CompletionStage<T> stage) {
+        return stage.whenCompleteAsync((value, failure) -> {}, loop).toCompletableFuture();
     }
 
     boolean hangs(Object disk) {

@@ -14,6 +14,10 @@ final class LedLog {
 
     final BackupSource source;
     final BackupSource.Term term;
+    /** If so, each chunk of this object is read back before it counts as stored. */
+    final boolean offloads;
+    /** From here on, the head may have batches that the log has lost and written again. */
+    final long comparableEnd;
     /** Null until the head has been compared with the log. */
     LogCopy copy;
 
@@ -37,17 +41,32 @@ final class LedLog {
     /** Null unless a round waits for its chunks. */
     CompletableFuture<Void> awaited;
 
+    boolean comparing;
+    /** Why no older chunk is compared before the next round, or null. */
+    Throwable compareFailure;
+    /** The last round in which the local retention has asked for a chunk. */
+    long dueRound;
+
     private boolean dropped;
 
-    LedLog(BackupSource source) {
+    /** @param before the object that this one replaces, or null */
+    LedLog(BackupSource source, LedLog before) {
         this.source = source;
         this.term = source.term();
+        boolean sameTerm = before != null && before.source == source && before.term.equals(term);
+        this.comparableEnd = !sameTerm
+                ? term.firstEndOffset()
+                : before.copy == null
+                        ? before.comparableEnd
+                        : Math.max(before.comparableEnd, before.copy.base().endOffset());
+        this.offloads = source.offloads();
     }
 
     /** If this holds after a read, then the read has seen no truncation. */
     boolean isCurrent() {
         return !dropped
                 && source.leads()
+                && source.offloads() == offloads
                 && source.fault().isEmpty()
                 && source.term().equals(term);
     }
@@ -59,6 +78,10 @@ final class LedLog {
         if (!copy.renewal().equals(before)) {
             holdForRenewal();
         }
+    }
+
+    boolean readsBack() {
+        return offloads || copy.base().isOffloaded();
     }
 
     void holdForRenewal() {

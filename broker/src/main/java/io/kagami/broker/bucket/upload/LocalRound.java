@@ -134,6 +134,7 @@ final class LocalRound {
         open.put(log, new Mark(state, Math.max(bound, Math.max(view.replacedTo(), log.compactedTo)), log.keepsUp));
         log.keepsUp = false;
         log.readFailure = null;
+        log.compareFailure = null;
         log.markedEnd = isTransactionLog(log) ? committed : -1;
         context.chunks.offer(log);
     }
@@ -187,10 +188,13 @@ final class LocalRound {
     private CompletableFuture<Void> compare(LedLog log, Mark mark) {
         BucketHead head = bucket.head(log.source.id());
         return new HeadComparison(log.source, head, context.reader, context.reads)
-                .commonBatch(Math.min(log.term.firstEndOffset(), mark.log.highWatermark()))
+                .commonBatch(Math.min(log.comparableEnd, mark.log.highWatermark()))
                 .thenAccept(common -> {
                     if (open.containsKey(log)) {
                         log.copy = new LogCopy(head, head.upTo(common, bucket.round()));
+                        if (log.offloads) {
+                            log.copy.beginOffloading();
+                        }
                         log.plan(mark.log, bucket.floor(), nowMs, context.limits.tailMs());
                         context.chunks.offer(log);
                     }
@@ -243,10 +247,14 @@ final class LocalRound {
             propose(log, draft, draft.baseChunks());
             return;
         }
+        boolean readsBack = log.readsBack();
         Lanes.Io<ChunkList> merge = () -> {
             ChunkList chunks = draft.baseChunks();
             for (List<ChunkRef> added : draft.additions()) {
                 chunks = ChunkPages.with(context.store, chunks, added, bucket.prefix(), bucket.round());
+            }
+            if (readsBack) {
+                ReadBack.pages(context.store, draft.baseChunks(), chunks);
             }
             return chunks;
         };
@@ -256,7 +264,16 @@ final class LocalRound {
                 chunks -> propose(log, draft, chunks));
     }
 
+    /** A log that a power failure leaves below its offloaded end cannot lead without the bucket. */
     private void propose(LedLog log, Draft draft, ChunkList chunks) {
+        if (log.offloads && chunks.endOffset() > log.copy.base().offloadedEnd()) {
+            then(log, context.reads.onLoop(log.source.flush()), flushed -> proposeNow(log, draft, chunks));
+        } else {
+            proposeNow(log, draft, chunks);
+        }
+    }
+
+    private void proposeNow(LedLog log, Draft draft, ChunkList chunks) {
         int leaderEpoch = log.source.leaderEpoch();
         if (!log.isCurrent() || draft.readCompactedTo() > open.get(log).compactionBound) {
             finish(log, Optional.of(changed(log.source)));

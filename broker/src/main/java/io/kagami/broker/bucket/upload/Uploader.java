@@ -12,6 +12,7 @@ import io.kagami.broker.partition.PartitionTable;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.platform.Platform;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -59,6 +61,17 @@ public final class Uploader implements UploadCalls, AutoCloseable {
                     POLL_MS,
                     HUNG_MS);
         }
+    }
+
+    /** @param to exclusive */
+    public record Range(PartitionId partition, long from, long to) {}
+
+    /**
+     * @param lost what the bucket lacks of the offloading logs
+     * @param hurriedRound the last round if another would free needed space, or 0
+     */
+    public record Offloads(List<Range> lost, long hurriedRound) {
+        public static final Offloads NONE = new Offloads(List.of(), 0);
     }
 
     private final Supplier<List<BackupSource>> replicas;
@@ -126,11 +139,13 @@ public final class Uploader implements UploadCalls, AutoCloseable {
 
     /** Starts afresh with each log whose term has ended, or whose head is not the one that this broker expects. */
     private void follow(BucketState bucket) {
+        Map<PartitionId, LedLog> ended = new HashMap<>();
         logs.values().removeIf(log -> {
-            boolean continues = log.isCurrent()
-                    && prefix.equals(bucket.prefix())
-                    && (log.copy == null || log.copy.follow(bucket.head(log.source.id())));
+            boolean continues = prefix.equals(bucket.prefix())
+                    && (log.copy == null || log.copy.follow(bucket.head(log.source.id())))
+                    && log.isCurrent();
             if (!continues) {
+                ended.put(log.source.id(), log);
                 log.drop();
             }
             return !continues;
@@ -138,7 +153,7 @@ public final class Uploader implements UploadCalls, AutoCloseable {
         prefix = bucket.prefix();
         for (BackupSource replica : replicas.get()) {
             if (replica.leads()) {
-                logs.computeIfAbsent(replica.id(), id -> new LedLog(replica));
+                logs.computeIfAbsent(replica.id(), id -> new LedLog(replica, ended.get(id)));
             }
         }
     }
@@ -186,6 +201,63 @@ public final class Uploader implements UploadCalls, AutoCloseable {
                 log.copy.onDamaged(generation, startOffset, endOffset);
             }
         });
+    }
+
+    /** Limits the upload of chunks. Packs are small, and keep the points recent. */
+    public void limitRate(LongSupplier bytesPerSecond) {
+        post(() -> context.chunks().limitRate(bytesPerSecond));
+    }
+
+    /**
+     * Stores ranges as chunks without waiting for full ones.
+     *
+     * @param due past their local retention, which costs at most one small chunk per round
+     * @param urgent of logs that this broker leads, and whose disks lack room
+     */
+    public CompletableFuture<Offloads> offload(List<Range> due, List<Range> urgent) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    BucketState bucket = published.get();
+                    for (Range range : due) {
+                        LedLog log = logs.get(range.partition);
+                        if (log != null && log.copy != null && log.dueRound != bucket.round()) {
+                            log.dueRound = bucket.round();
+                            chunk(log, range);
+                        }
+                    }
+                    boolean worthRound = false;
+                    for (Range range : urgent) {
+                        LedLog log = logs.get(range.partition);
+                        if (log == null || !log.isCurrent()) {
+                            worthRound = true; // Its uploads begin with a round.
+                        } else if (log.copy != null) {
+                            chunk(log, range);
+                            // From half of the backlog on, so that rounds are few, and the upload does not run dry.
+                            long end = log.copy.offloadableEnd();
+                            long gain = end
+                                    - Math.max(
+                                            range.from,
+                                            bucket.head(range.partition).offloadedEnd());
+                            worthRound |= gain > 0 && gain >= range.to - end;
+                        }
+                    }
+                    boolean running = bucket.progress().outcome() == BucketState.Outcome.RUNNING;
+                    return new Offloads(lost(), worthRound && !running ? bucket.round() : 0);
+                },
+                loop);
+    }
+
+    private void chunk(LedLog log, Range range) {
+        log.copy.chunkUpTo(Math.min(range.to, log.source.committedEnd()));
+        context.chunks().offer(log);
+    }
+
+    private List<Range> lost() {
+        return logs.values().stream()
+                .filter(log -> log.offloads && log.copy != null)
+                .flatMap(log -> log.copy.lost().ranges().stream()
+                        .map(range -> new Range(log.source.id(), range.from(), range.to())))
+                .toList();
     }
 
     private static void require(boolean isCurrent, long round) {

@@ -54,6 +54,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
@@ -69,6 +70,7 @@ public final class ClusterMetadataPort implements LocalCluster {
     private final LocalQuotas quotas;
     private final LocalGroupConfigs groupConfigs;
     private final Supplier<FullDisks> fullDisks;
+    private final Predicate<PartitionId> awaitsUpload;
 
     /** The topics of one image by mirror. The periodic work of a mirror lists them many times, and an idle cluster keeps its image. */
     private record Listing(ClusterImage image, Map<String, List<LocalTopic>> byMirror) {}
@@ -97,6 +99,7 @@ public final class ClusterMetadataPort implements LocalCluster {
         this.quotas = quotas;
         this.groupConfigs = new GroupConfigsPort(cluster, new GroupConfigs(cluster, configs));
         this.fullDisks = partitions::fullDisks;
+        this.awaitsUpload = partitions::awaitsUpload;
     }
 
     @Override
@@ -379,6 +382,11 @@ public final class ClusterMetadataPort implements LocalCluster {
     @Override
     public LocalQuotas quotas() {
         return quotas;
+    }
+
+    @Override
+    public boolean awaitsUpload(MirrorPartition partition) {
+        return awaitsUpload.test(new PartitionId(partition.topicId(), partition.partition()));
     }
 
     @Override

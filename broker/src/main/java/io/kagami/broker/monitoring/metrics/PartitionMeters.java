@@ -43,6 +43,12 @@ final class PartitionMeters implements HighWatermarks {
                         each.watermarksAreCurrent() ? (double) each.highWatermark() : Double.NaN,
                         labels);
                 samples.add("kagami_partition_size_bytes", (double) view.localSizeInBytes(), labels);
+                if (!view.evicted().isEmpty()) {
+                    samples.add(
+                            "kagami_partition_evicted_bytes",
+                            (double) view.evicted().sizeInBytes(),
+                            labels);
+                }
             }
         }
     }

@@ -53,6 +53,12 @@ public final class ReadLease {
                 new Confirmation(leaderEpoch, ownHighWatermark == leaderHighWatermark ? leaderHighWatermark : NO_OFFER);
     }
 
+    /** Whether the log is known to be a prefix of the leader's in this epoch. */
+    public boolean isConfirmed(int leaderEpoch) {
+        Confirmation last = confirmation;
+        return last != null && last.leaderEpoch() == leaderEpoch;
+    }
+
     /** The leader has responded to a request that put the partition into the session. */
     public synchronized void join(Renewal session) {
         renewal = session;

@@ -35,6 +35,8 @@ final class TestLog implements BackupSource {
     volatile long committedMax = Long.MAX_VALUE;
     volatile boolean leads = true;
     volatile boolean compacted;
+    volatile CompletableFuture<Void> flushed = CompletableFuture.completedFuture(null);
+    volatile boolean offloads;
     volatile int epoch;
     volatile long heldFrom = Long.MAX_VALUE;
     volatile Runnable beforeRead = () -> {};
@@ -161,6 +163,16 @@ final class TestLog implements BackupSource {
     @Override
     public boolean isCompacted() {
         return compacted;
+    }
+
+    @Override
+    public boolean offloads() {
+        return offloads;
+    }
+
+    @Override
+    public CompletableFuture<Void> flush() {
+        return flushed;
     }
 
     @Override

@@ -43,6 +43,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 
 /** One uploader with small objects. The test is its coordinator, its metadata and its wall clock. */
@@ -61,6 +62,7 @@ final class UploadSite implements AutoCloseable {
     final AtomicLong nowMs = new AtomicLong(1);
     final Uploader uploader;
     volatile PutHook onPut = bytes -> {};
+    volatile Consumer<String> afterPut = key -> {};
     long timeoutMs = 20_000;
     private final LogDirectory directory;
     private final List<BackupSource> logs = new CopyOnWriteArrayList<>();
@@ -78,6 +80,7 @@ final class UploadSite implements AutoCloseable {
                 requests.incrementAndGet();
                 onPut.before(parts.stream().mapToInt(ByteBuffer::remaining).sum());
                 stored.put(key, parts);
+                afterPut.accept(key);
             }
 
             @Override

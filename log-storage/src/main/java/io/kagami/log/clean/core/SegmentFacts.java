@@ -11,7 +11,7 @@ package io.kagami.log.clean.core;
 public record SegmentFacts(
         long baseOffset,
         long endOffset,
-        int sizeInBytes,
+        long sizeInBytes,
         int indexEntries,
         long firstTimestampMs,
         long largestTimestampMs) {}

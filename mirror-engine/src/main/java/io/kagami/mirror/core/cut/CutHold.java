@@ -10,4 +10,9 @@ package io.kagami.mirror.core.cut;
 public record CutHold(long compactionOffset, long retentionOffset, long startOffset) {
     public static final CutHold NONE = new CutHold(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE);
     public static final CutHold ALL = new CutHold(0, 0, 0);
+
+    /** Until the first cut, retention is either free or held as a whole. */
+    public boolean isOfStoredCut() {
+        return retentionOffset < Long.MAX_VALUE && !equals(ALL);
+    }
 }

@@ -48,6 +48,11 @@ public final class LogCopy {
     /** What the log has below the copy's end, and the copy lacks. */
     private OffsetRanges lacking = OffsetRanges.NONE;
 
+    /** The offsets whose chunks must not be offloaded yet. */
+    private OffsetRanges unverified = OffsetRanges.NONE;
+
+    private boolean offloads;
+
     private boolean renewalRequired;
     /** Below this offset, the extension does not wait for full chunks. */
     private long goal;
@@ -80,6 +85,46 @@ public final class LogCopy {
         }
         proposal = null;
         return head.revision() == committed.revision();
+    }
+
+    /** All chunks that this object gets have been read back. The earlier ones are offloaded once they have been compared with the log. */
+    public void beginOffloading() {
+        offloads = true;
+        unverified = OffsetRanges.of(base.offloadedEnd(), base.chunkedEnd());
+    }
+
+    public OffsetRanges unverified() {
+        return unverified.within(base.startOffset(), Long.MAX_VALUE);
+    }
+
+    public void onCompared(long from, long to, boolean equal) {
+        unverified = unverified.within(to, Long.MAX_VALUE);
+        damaged = damaged.plus(equal ? OffsetRanges.NONE : OffsetRanges.of(from, to));
+    }
+
+    /** The offsets that the log may have, and for which the copy has no good object. */
+    public OffsetRanges lost() {
+        return lacking.plus(damaged);
+    }
+
+    /** How far the next head would be offloaded. */
+    public long offloadableEnd() {
+        return Math.min(extension.storedEnd(), offloadBound(OffsetRanges.NONE));
+    }
+
+    /** A renewal needs the whole log on the disk. */
+    private long offloadBound(OffsetRanges replaced) {
+        return !offloads || renewal != null
+                ? 0
+                : unverified()
+                        .plus(lost().minus(replaced))
+                        .within(base.offloadedEnd(), Long.MAX_VALUE)
+                        .first();
+    }
+
+    private BucketHead offloaded(BucketHead head, OffsetRanges replaced) {
+        long bound = offloadBound(replaced);
+        return bound > head.offloadedEnd() ? head.withOffloadedEnd(bound) : head;
     }
 
     /** The next plan replaces the range. */
@@ -246,7 +291,7 @@ public final class LogCopy {
 
     /** Whether the committed head is complete, and no chunk waits for it. */
     public boolean isUnchanged(long markedEnd) {
-        return base.equals(committed)
+        return offloaded(base, OffsetRanges.NONE).equals(committed)
                 && base.endOffset() == markedEnd
                 && !lacking.any()
                 && !damaged.any()
@@ -291,7 +336,7 @@ public final class LogCopy {
      * @param chunks the draft's base chunks with its additions
      */
     public Optional<BucketHead> propose(Draft draft, ChunkList chunks) {
-        proposal = new Proposal(draft.head(chunks, log), draft);
+        proposal = new Proposal(offloaded(draft.head(chunks, log), draft.replaced()), draft);
         return Optional.of(proposal.head).filter(head -> !head.equals(committed));
     }
 }
