@@ -62,8 +62,8 @@ public final class OffsetsHandler {
     private static final short EPOCH_FROM = 4;
     private static final short OFFSET_NOT_AVAILABLE_FROM = 5;
 
-    /** The connection's later responses wait too. A download outlasts the timeout, so a retry continues the lookup. */
-    private static final int BUCKET_WAIT_MS = 10_000;
+    /** Kafka's default for a client's request timeout. */
+    private static final int TIMEOUT_MS_MAX = 30_000;
 
     private final Partitions partitions;
     private final Timer timer;
@@ -109,8 +109,9 @@ public final class OffsetsHandler {
             }
             response.topics().add(answers);
         }
-        int timeoutMs = body.timeoutMs() > 0 ? Math.min(body.timeoutMs(), BUCKET_WAIT_MS) : BUCKET_WAIT_MS;
-        return lookups.ended(timer, timeoutMs).thenApply(ended -> response);
+        int timeoutMs = body.timeoutMs() > 0 ? Math.min(body.timeoutMs(), TIMEOUT_MS_MAX) : TIMEOUT_MS_MAX;
+        // A client that still gets the finished lookups repeats only the others.
+        return lookups.ended(timer, timeoutMs - timeoutMs / 6).thenApply(ended -> response);
     }
 
     private ListOffsetsPartitionResponse listOne(
