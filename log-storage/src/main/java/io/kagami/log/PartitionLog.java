@@ -10,6 +10,7 @@ import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.ProducerTable;
 import io.kagami.log.disk.DiskSpace;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -155,6 +156,19 @@ public interface PartitionLog {
 
     /** Later views read their evicted range from this copy. */
     default void readEvictedFrom(RemoteLog copy) {}
+
+    /**
+     * Brings the newest evicted batches back from the {@link RemoteLog}: at most a segment or so many bytes, but at least a chunk. It blocks, so it
+     * must not be called on the writer. Returns false if nothing is evicted, or if the log has changed meanwhile.
+     *
+     * @param removedEnd below it, that copy may lack what compaction has removed
+     * @param pace is told of each write beforehand
+     * @throws NotLocalException if that copy cannot be read
+     */
+    default boolean download(long bytesMax, long removedEnd, Pace pace, Executor writer)
+            throws IOException, Pace.Stopped {
+        return false;
+    }
 
     /** What lets another replica begin at the local start offset. Empty if nothing is evicted, or if that offset is just moving. Any thread. */
     default Optional<LogPrefix> evictedPrefix() {

@@ -160,7 +160,7 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
     }
 
     /** Where a segment that begins with this batch begins; a v0/v1 wrapper tells its last offset only. */
-    private static long firstOffsetOf(ByteBuffer batches, int at, long endOffset) {
+    static long firstOffsetOf(ByteBuffer batches, int at, long endOffset) {
         long base = BatchHeader.baseOffset(batches, at);
         return BatchHeader.magic(batches, at) >= 2 ? base : Math.max(endOffset, base - Integer.MAX_VALUE);
     }
@@ -278,6 +278,22 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
         use(SegmentList.of(all));
         old.forEach(segment -> removed.add(segment, disk, directory, nowMs, delayMs));
         return true;
+    }
+
+    /** Puts flushed segments, whose files have the suffix, before the first one. The commit runs when their names are durable. */
+    void prepend(List<Segment> older, String suffix, DiskAction commit) throws IOException {
+        for (Segment segment : older) {
+            Segment.deleteFiles(disk, directory, segment.baseOffset());
+            Segment.rename(disk, directory, segment.baseOffset(), suffix, "", true);
+            segment.movedTo(directory);
+        }
+        mark.delete(segments.get(0).baseOffset());
+        mark.create(older.get(0).baseOffset());
+        disk.forceDirectory(directory);
+        commit.run();
+        List<Segment> all = new ArrayList<>(older);
+        all.addAll(segments.all());
+        use(SegmentList.of(all));
     }
 
     /** Loads and flushes the files with these base offsets, and puts them in the place of adjacent detached segments. */

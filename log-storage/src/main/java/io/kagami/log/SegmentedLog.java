@@ -580,6 +580,12 @@ final class SegmentedLog implements PartitionLog {
     }
 
     @Override
+    public boolean download(long bytesMax, long removedEnd, Pace pace, Executor writer)
+            throws IOException, Pace.Stopped {
+        return LogDownload.run(this, bytesMax, removedEnd, pace, writer);
+    }
+
+    @Override
     public void readEvictedFrom(RemoteLog copy) {
         remote = Optional.of(copy);
         publish();

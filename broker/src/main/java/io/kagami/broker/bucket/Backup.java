@@ -1,6 +1,7 @@
 package io.kagami.broker.bucket;
 
 import io.kagami.broker.bucket.collect.Upkeep;
+import io.kagami.broker.bucket.download.LogDownloads;
 import io.kagami.broker.bucket.offload.OffloadLoop;
 import io.kagami.broker.bucket.read.BucketReads;
 import io.kagami.broker.bucket.round.AccessCalls;
@@ -31,6 +32,7 @@ public final class Backup implements AutoCloseable {
     private final Supplier<ClusterImage> images;
     private final Optional<Uploader> uploader;
     private final Optional<Upkeep> upkeep;
+    private final Optional<LogDownloads> downloads;
     private final RoundLoop rounds;
     private final Optional<OffloadLoop> offload;
 
@@ -52,6 +54,7 @@ public final class Backup implements AutoCloseable {
         BucketAccess access = new BucketAccess(config, store, credentials, partitions::replicas);
         calls.serve(AccessCalls.class, key -> access);
         upkeep = store.map(opened -> new Upkeep(opened, config.orElseThrow(), cluster, calls));
+        downloads = store.map(opened -> new LogDownloads(cluster, partitions, calls));
         rounds = new RoundLoop(
                 cluster,
                 calls,
@@ -66,6 +69,7 @@ public final class Backup implements AutoCloseable {
     /** Empty if neither this broker nor its cluster has a bucket. */
     public Optional<BackupStatus> status() {
         return rounds.status()
+                .map(status -> status.with(downloads.map(LogDownloads::findings).orElse(List.of())))
                 .map(status -> status.with(
                         reads.map(local -> local.findings(images.get())).orElse(List.of())))
                 .map(status -> status.with(upkeep.map(Upkeep::findings).orElse(List.of())));
@@ -91,6 +95,7 @@ public final class Backup implements AutoCloseable {
     public void close() {
         offload.ifPresent(OffloadLoop::close);
         rounds.close();
+        downloads.ifPresent(LogDownloads::close);
         upkeep.ifPresent(Upkeep::close);
         reads.ifPresent(BucketReads::close);
         store.ifPresent(ObjectStore::close);

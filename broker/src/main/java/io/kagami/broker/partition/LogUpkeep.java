@@ -94,6 +94,22 @@ public final class LogUpkeep {
                 .toList();
     }
 
+    /** Leaves out the replicas with a pending truncation. */
+    public List<Downloadable> downloadables() {
+        List<Downloadable> all = new ArrayList<>();
+        for (LocalPartition each : partitions) {
+            PartitionLog log = each.log();
+            if (log != null
+                    && log.options().tiering().downloads()
+                    && !log.offline()
+                    && each.mode() != Mode.OFFLINE
+                    && each.settled()) {
+                all.add(new Downloadable(each.id(), log, each.owner()));
+            }
+        }
+        return all;
+    }
+
     private static void requireOnline(PartitionLog log) {
         if (log.offline()) {
             throw new StorageFault("log " + log.name() + " failed while it was compacted", null);

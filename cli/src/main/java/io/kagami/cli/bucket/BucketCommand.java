@@ -234,6 +234,11 @@ public final class BucketCommand implements Runnable {
                 description = "Start as the standby instead of frozen. Mirroring and retention then resume.")
         private boolean takeOver;
 
+        @Option(
+                names = "--download",
+                description = "Download and verify all records first, so that the new node does not need the bucket.")
+        private boolean download;
+
         @Option(names = "--dry-run", description = "Show the point and its size, and change nothing.")
         private boolean dryRun;
     }

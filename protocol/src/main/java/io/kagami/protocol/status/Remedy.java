@@ -110,6 +110,8 @@ public enum Remedy {
     DESCRIBE_FAILED("Run `kagami mirrors describe NAME --failed`; during a retry, use --json instead"),
     CHECK_DISK("Check whether its disk is full or hangs"),
     CHECK_BUCKET("Check the server and the network, or the mount and its free space"),
+    MAKE_ROOM_FOR_DOWNLOAD(
+            "Add disk space, reassign partitions, or set remote.storage.enable=true on topics that are not compacted"),
     CHECK_BUCKET_RIGHTS("Check bucket.credentials and the rights in docs/reference/buckets.md"),
     REDUCE_BUCKET_LOAD("If that persists, raise the server's limits or bucket.interval.ms"),
     CORRECT_BUCKET("Check that it exists, and check bucket.url, bucket.endpoint, bucket.region and bucket.path.style"),

@@ -623,6 +623,12 @@ public enum StatusCode {
     LEADER_AWAITS_BUCKET(
             "the leader must rebuild its log from the offloaded records, and serves no client until it can read them: {reason}",
             Remedy.RESTORE_BUCKET),
+    BUCKET_DOWNLOADING("it is still downloading {size} of {topics} from the bucket"),
+    BUCKET_DOWNLOAD_NO_SPACE(
+            "it lacks the disk space to download {size} of {topics}, and reads them from the bucket",
+            Remedy.MAKE_ROOM_FOR_DOWNLOAD),
+    BUCKET_DOWNLOAD_FAILED(
+            "it cannot download {size} of {topics} from the bucket, and keeps trying: {reason}", Remedy.CHECK_BUCKET),
     BACKUP_NOT_SHARED("it does not find the objects that node {coordinator} sees in {url}", Remedy.SHARE_BUCKET),
     BACKUP_DIRECTORY_EMPTY("{url} has none of the points that the cluster has stored there", Remedy.MOUNT_BUCKET),
     BACKUP_STEP_FAILED("a step of the backup failed, and is retried: {reason}"),

@@ -233,6 +233,39 @@ public sealed interface BucketRecord extends ClusterRecord {
         }
     }
 
+    /**
+     * All replicas of these partitions had their whole logs when the metadata had this index. Any change since then may have let one evict or be
+     * rebuilt from the bucket.
+     */
+    record OffloadEnded(long index, List<PartitionId> partitions) implements ClusterRecord {
+        @Override
+        public RecordType type() {
+            return RecordType.BUCKET_OFFLOAD_ENDED;
+        }
+
+        @Override
+        public Refusal check(ClusterState state) {
+            return state.index() == index
+                    ? null
+                    : Refusal.of(Errors.INVALID_UPDATE_VERSION, "the metadata has changed");
+        }
+
+        @Override
+        public void apply(Change change) {
+            partitions.forEach(id -> change.bucket = change.bucket.with(
+                    id, change.bucket.head(id).withOffloadedEnd(0).withRevision(change.index)));
+        }
+
+        @Override
+        public void write(ByteWriter out) {
+            out.int64(index).list(partitions, id -> ReplicationCodec.write(out, id));
+        }
+
+        static OffloadEnded read(ByteReader in) {
+            return new OffloadEnded(in.int64(), in.list(() -> ReplicationCodec.readId(in)));
+        }
+    }
+
     /** All points below the round have been collected, which ends an earlier loss. */
     record PointsExpired(long belowRound) implements ClusterRecord {
         @Override

@@ -15,6 +15,7 @@ public sealed interface ClusterRecord
                 BucketRecord,
                 BucketRecord.ObjectLost,
                 BucketRecord.PointsExpired,
+                BucketRecord.OffloadEnded,
                 ConfigRecord,
                 MirrorRecord,
                 ForwardingSet,

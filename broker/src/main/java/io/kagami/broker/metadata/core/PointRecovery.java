@@ -46,7 +46,7 @@ public record PointRecovery(
     }
 
     /** @param index above every index that the original can have reached */
-    public ClusterState result(long index, Registration node, List<Lost> losses, long nowMs) {
+    public ClusterState result(long index, Registration node, List<Lost> losses, BucketState bucket, long nowMs) {
         Map<Uuid, TopicImage> moved = new LinkedHashMap<>();
         topics.forEach(topic -> moved.put(
                 topic.id(),
@@ -71,20 +71,23 @@ public record PointRecovery(
         clusterWide.keySet().retainAll(Set.of(ClusterImage.ALL_BROKERS));
         ProducerIdRange ids = ProducerIdRange.of(clusterId);
         return ClusterState.of(
-                index,
-                clusterId,
-                List.copyOf(moved.values()),
-                List.copyOf(point.mirrors().values()),
-                frozen ? Freeze.mark(clusterWide, pointMs) : clusterWide,
-                point.groupConfigs(),
-                point.subscriptions(),
-                point.security(),
-                Brokers.NONE.with(new BrokerImage(node, index, true)),
-                ids.contains(point.nextProducerId()) ? point.nextProducerId() + Recovery.PRODUCER_ID_GAP : ids.first(),
-                0,
-                retired(moved.keySet(), index),
-                incidents,
-                OperationTable.EMPTY);
+                        index,
+                        clusterId,
+                        List.copyOf(moved.values()),
+                        List.copyOf(point.mirrors().values()),
+                        frozen ? Freeze.mark(clusterWide, pointMs) : clusterWide,
+                        point.groupConfigs(),
+                        point.subscriptions(),
+                        point.security(),
+                        Brokers.NONE.with(new BrokerImage(node, index, true)),
+                        ids.contains(point.nextProducerId())
+                                ? point.nextProducerId() + Recovery.PRODUCER_ID_GAP
+                                : ids.first(),
+                        0,
+                        retired(moved.keySet(), index),
+                        incidents,
+                        OperationTable.EMPTY)
+                .with(bucket);
     }
 
     /** The topics that were left out count as deleted, so that their group offsets go too. */

@@ -110,7 +110,8 @@ enum RecordType {
     BUCKET_POINT_CLAIMED(83, BucketRecord.PointClaimed::read),
     BUCKET_ROUND_ENDED(84, BucketRecord.RoundEnded::read),
     BUCKET_OBJECT_LOST(85, BucketRecord.ObjectLost::read),
-    BUCKET_POINTS_EXPIRED(86, BucketRecord.PointsExpired::read);
+    BUCKET_POINTS_EXPIRED(86, BucketRecord.PointsExpired::read),
+    BUCKET_OFFLOAD_ENDED(88, BucketRecord.OffloadEnded::read);
 
     private static final Map<Integer, RecordType> BY_ID =
             Stream.of(values()).collect(Collectors.toUnmodifiableMap(RecordType::id, type -> type));

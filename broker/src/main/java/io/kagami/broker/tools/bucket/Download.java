@@ -37,6 +37,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 
 /**
  * Reads the logs of a point: all chunks, and then each pack once for all its partitions. Requests run in parallel, also for one partition, and
@@ -73,6 +74,10 @@ final class Download implements AutoCloseable {
 
     private record Request(ByteBuffer buffer, CompletableFuture<?> delivered) {}
 
+    interface Lookup<K, V> {
+        V of(K key) throws IOException;
+    }
+
     private interface Step<T> {
         T run() throws IOException;
     }
@@ -96,20 +101,27 @@ final class Download implements AutoCloseable {
         this.substitutes = new Substitutes(new Points(store), reader, point);
     }
 
-    /** Reads the index pages and the directories of the packs, and returns the size of each log. */
-    Map<PartitionId, Long> plan(List<PartitionId> partitions) throws IOException {
-        for (CompletableFuture<List<Step<List<Part>>>> chunks :
-                partitions.stream().map(id -> async(() -> chunksOf(id))).toList()) {
-            steps.addAll(await(chunks));
-        }
-        partitions.forEach(id -> sizes.put(id, point.head(id).chunks().sizeInBytes()));
+    /**
+     * Reads the index pages and the directories of the packs, and returns the bytes to download of each log. It replaces an earlier plan.
+     *
+     * @param from the offset below which a log's chunks are left out
+     */
+    Map<PartitionId, Long> plan(List<PartitionId> partitions, ToLongFunction<PartitionId> from) throws IOException {
+        steps.clear();
+        map(partitions, id -> chunksOf(id, from.applyAsLong(id))).values().forEach(steps::addAll);
+        partitions.forEach(id -> sizes.put(
+                id,
+                point.head(id)
+                        .chunks()
+                        .within(from.applyAsLong(id), Long.MAX_VALUE)
+                        .sizeInBytes()));
         planPacks(partitions);
         return sizes;
     }
 
-    private List<Step<List<Part>>> chunksOf(PartitionId id) throws BucketException {
+    private List<Step<List<Part>>> chunksOf(PartitionId id, long from) throws BucketException {
         BucketHead head = point.head(id);
-        BucketReader.Layout layout = reader.layout(id, head, head.startOffset(), head.chunkedEnd());
+        BucketReader.Layout layout = reader.layout(id, head, from, head.chunkedEnd());
         SortedMap<Long, Step<List<Part>>> byOffset = new TreeMap<>();
         layout.runs().forEach(run -> byOffset.put(run.startOffset(), () -> partsOf(id, run)));
         layout.losses().forEach(loss -> byOffset.put(loss.startOffset(), () -> List.of(new Part(id, null, loss))));
@@ -291,6 +303,17 @@ final class Download implements AutoCloseable {
         await(Tasks.all(items.stream()
                 .map(item -> CompletableFuture.runAsync(() -> action.accept(item), readers))
                 .toList()));
+    }
+
+    /** Looks all keys up in parallel, and keeps their order. */
+    <K, V> Map<K, V> map(Collection<K> keys, Lookup<K, V> lookup) throws IOException {
+        Iterator<CompletableFuture<V>> results =
+                keys.stream().map(key -> async(() -> lookup.of(key))).toList().iterator();
+        Map<K, V> values = new LinkedHashMap<>();
+        for (K key : keys) {
+            values.put(key, await(results.next()));
+        }
+        return values;
     }
 
     private <T> CompletableFuture<T> async(Step<T> step) {

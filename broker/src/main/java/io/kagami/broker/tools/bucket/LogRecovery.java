@@ -21,6 +21,7 @@ import io.kagami.log.LogDirectories;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
+import io.kagami.log.LogPrefix;
 import io.kagami.log.OffsetTable;
 import io.kagami.log.PartitionLog;
 import io.kagami.mirror.ports.FailoverStore;
@@ -59,6 +60,7 @@ final class LogRecovery implements AutoCloseable {
 
     private final Map<PartitionId, Long> damaged = new ConcurrentSkipListMap<>();
     private Map<PartitionId, Long> sizes;
+    private Map<PartitionId, LogPrefix> inBucket;
 
     LogRecovery(
             BucketSession session, Point point, PointRecovery metadata, Set<PartitionId> behind, boolean acceptLoss) {
@@ -71,12 +73,37 @@ final class LogRecovery implements AutoCloseable {
         behind.forEach(id -> this.behind.put(id, point.head(id).endOffset()));
     }
 
-    /** Returns the bytes to download. */
-    long plan() throws IOException {
-        sizes = download.plan(topics.stream()
+    /**
+     * Returns the bytes to download.
+     *
+     * @param lazily whether chunks may stay in the bucket
+     */
+    long plan(boolean lazily) throws IOException {
+        List<PartitionId> all = topics.stream()
                 .flatMap(topic -> partitionsOf(topic.name()).stream())
-                .toList());
+                .toList();
+        inBucket = new LazyLogs(session.store(), point, download)
+                .choose(all.stream()
+                        .filter(id ->
+                                lazily && !OwnTopics.contains(nameOf(state, id).topic()))
+                        .toList());
+        sizes = download.plan(
+                all, id -> inBucket.containsKey(id) ? inBucket.get(id).range().endOffset() : 0);
         return totalBytes();
+    }
+
+    long bytesInBucket() {
+        return inBucket.values().stream()
+                .mapToLong(prefix -> prefix.range().sizeInBytes())
+                .sum();
+    }
+
+    /** The heads of the logs that are not downloaded whole. What stays in the bucket is their offloaded part. */
+    Map<PartitionId, BucketHead> inherited() {
+        Map<PartitionId, BucketHead> heads = new TreeMap<>();
+        inBucket.forEach((id, prefix) ->
+                heads.put(id, point.head(id).withOffloadedEnd(prefix.range().endOffset())));
+        return heads;
     }
 
     private long totalBytes() {
@@ -96,6 +123,7 @@ final class LogRecovery implements AutoCloseable {
                         config.recoveryThreads());
                 download) {
             node.requireSpace(create(directories, options));
+            download.forEach(inBucket.keySet(), id -> logs.get(id).beginAfter(inBucket.get(id)));
             try (Progress progress = session.progress("Downloaded", totalBytes())) {
                 download.run(target((id, batches) -> {
                     progress.add(batches.remaining());
@@ -145,7 +173,7 @@ final class LogRecovery implements AutoCloseable {
     private void readTransactions() throws IOException {
         List<PartitionId> shards = partitionsOf(TxnTopic.NAME);
         try (Download log = new Download(session.store(), point)) {
-            log.plan(shards);
+            log.plan(shards, id -> 0);
             log.run(target((id, batches) -> transactions.replay(batches)));
         }
         if (shards.stream().anyMatch(this::isIncomplete)) {
@@ -158,7 +186,9 @@ final class LogRecovery implements AutoCloseable {
         Map<PartitionId, LogDirectory.NewLog> wanted = new LinkedHashMap<>();
         // The directories take turns, so this order spreads the large logs.
         sizes.keySet().stream()
-                .sorted(Comparator.<PartitionId>comparingLong(sizes::get).thenComparing(Comparator.naturalOrder()))
+                .sorted(Comparator.<PartitionId>comparingLong(id ->
+                                Math.max(sizes.get(id), point.head(id).chunks().sizeInBytes()))
+                        .thenComparing(Comparator.naturalOrder()))
                 .forEach(id -> {
                     LogName name = nameOf(state, id);
                     wanted.put(id, new LogDirectory.NewLog(name, Uuids.toJava(id.topicId()), options.apply(name)));

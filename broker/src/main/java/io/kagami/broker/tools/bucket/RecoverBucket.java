@@ -3,10 +3,13 @@ package io.kagami.broker.tools.bucket;
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.bucket.format.Point;
 import io.kagami.broker.bucket.format.PointState;
+import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.store.BucketException;
+import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.config.ClusterConfig;
 import io.kagami.broker.config.MirrorSecurityConfig;
 import io.kagami.broker.metadata.MetadataRecovery;
+import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PointRecovery;
@@ -28,9 +31,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongFunction;
 import picocli.CommandLine.Option;
 
-/** {@code kagami bucket recover}: turns a point into the directories of a new cluster of one node. In the bucket, it writes only its pin. */
+/** {@code kagami bucket recover}: turns a point into the directories of a new cluster of one node. In the bucket, it writes only its pins. */
 final class RecoverBucket implements BucketCommand.Subcommand {
     @Option(names = "--at")
     private String at;
@@ -49,6 +53,9 @@ final class RecoverBucket implements BucketCommand.Subcommand {
 
     @Option(names = "--take-over")
     private boolean takeOver;
+
+    @Option(names = "--download")
+    private boolean download;
 
     @Option(names = "--dry-run")
     private boolean dryRun;
@@ -94,8 +101,8 @@ final class RecoverBucket implements BucketCommand.Subcommand {
         requireComplete(choice, state, behind);
         RecoverReport report = new RecoverReport(session, config, metadata);
         try (LogRecovery logs = new LogRecovery(session, point, metadata, behind, acceptLoss)) {
-            long bytes = logs.plan();
-            report.plan(bytes, opened.missing(), defaults);
+            long bytes = logs.plan(!download && nodeReadsBucket(session, config));
+            report.plan(bytes, logs.bytesInBucket(), opened.missing(), defaults);
             node.requireSpace(
                     bytes,
                     metadata.topics().stream().mapToInt(TopicImage::partitions).sum());
@@ -104,20 +111,67 @@ final class RecoverBucket implements BucketCommand.Subcommand {
                 return;
             }
             String pin = node.claim();
+            // All attempts share the end of the prefix, by which each finds the pins of the earlier ones.
+            String prefix = BucketState.Target.newPrefix(clusterId, pin.hashCode());
             List<PointRecovery.Lost> losses;
             try {
-                pin(session, pin, point);
+                if (!pin(session, pin, point) && !logs.inherited().isEmpty()) {
+                    session.err()
+                            .println(
+                                    "Warning: without a pin, no record can stay in the bucket, so all are downloaded. A pin needs the right to write below pins/.");
+                    logs.plan(false);
+                }
                 if (keyFile != null) {
                     node.installKey(Platform.current().path(keyFile));
                 }
                 losses = logs.run(config, node);
+                if (!logs.inherited().isEmpty()) {
+                    pinInherited(session, prefix, point);
+                }
             } finally {
                 unpin(session, pin);
             }
-            found(config, metadata, losses);
+            BucketState.Target target = new BucketState.Target(
+                    session.config().url(),
+                    prefix,
+                    Platform.current().wallClock().millis(),
+                    List.of());
+            found(
+                    config,
+                    metadata,
+                    losses,
+                    index -> logs.inherited().isEmpty()
+                            ? BucketState.NONE
+                            : BucketState.inheriting(target, logs.inherited(), index));
             node.release();
             report.done(losses);
+            if (!logs.inherited().isEmpty()) {
+                report.dependsOn(Points.inheritedPinName(prefix));
+            }
         }
+    }
+
+    private static boolean nodeReadsBucket(BucketSession session, BrokerConfig config) {
+        boolean reads = !session.options().versions && BucketConfig.of(config).equals(Optional.of(session.config()));
+        if (!reads) {
+            session.out()
+                    .println("Note: All records are downloaded, because "
+                            + (session.options().versions
+                                    ? "a node reads no old versions."
+                                    : "the server file does not have these bucket.* settings."));
+        }
+        return reads;
+    }
+
+    private static void pinInherited(BucketSession session, String prefix, Point point) throws BucketException {
+        String name = Points.inheritedPinName(prefix);
+        session.store()
+                .delete(session.points().pins().stream()
+                        .filter(pin -> pin.name().startsWith(Points.inheritedPinName(""))
+                                && pin.name().endsWith(name.substring(name.lastIndexOf('.'))))
+                        .map(Points.Pin::path)
+                        .toList());
+        session.points().pin(name, point);
     }
 
     private PointState open(Point point, BrokerConfig config) throws IOException {
@@ -182,18 +236,20 @@ final class RecoverBucket implements BucketCommand.Subcommand {
     }
 
     /** Without a pin, a collection can only make the download fail. So a bucket that takes no writes is no obstacle, and is not awaited. */
-    private static void pin(BucketSession session, String name, Point point) throws BucketException {
+    private static boolean pin(BucketSession session, String name, Point point) throws BucketException {
         if (session.options().versions) {
-            return;
+            return false;
         }
         try {
             session.impatientPoints().pin(name, point);
             session.out().println("The pin " + name + " keeps the point until the download ends.");
+            return true;
         } catch (BucketException e) {
             session.points().read(point.key());
             session.err()
                     .println("Warning: continuing without a pin, so the point must not expire during the download: "
                             + e.getMessage());
+            return false;
         }
     }
 
@@ -210,7 +266,11 @@ final class RecoverBucket implements BucketCommand.Subcommand {
         }
     }
 
-    private static void found(BrokerConfig config, PointRecovery metadata, List<PointRecovery.Lost> losses) {
+    private static void found(
+            BrokerConfig config,
+            PointRecovery metadata,
+            List<PointRecovery.Lost> losses,
+            LongFunction<BucketState> bucket) {
         ClusterConfig node = config.cluster();
         MetadataRecovery.found(
                 config.metadataDir(),
@@ -229,6 +289,7 @@ final class RecoverBucket implements BucketCommand.Subcommand {
                                 node.uncleanElection(),
                                 Registration.VERSION),
                         losses,
+                        bucket.apply(index),
                         Platform.current().wallClock().millis()));
     }
 }

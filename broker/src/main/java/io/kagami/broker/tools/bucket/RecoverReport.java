@@ -19,13 +19,19 @@ import java.util.function.Predicate;
 
 /** Tells the operator how the recovered cluster differs from the original, and what to run next. */
 record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery metadata) {
-    void plan(long bytes, List<String> missingSecrets, Map<String, String> keptDefaults) {
+    void plan(long bytes, long bytesInBucket, List<String> missingSecrets, Map<String, String> keptDefaults) {
         ClusterState point = metadata.point();
         List<String> chosen = topics(topic -> true);
         long all = point.topics().keySet().stream()
                 .filter(name -> !OwnTopics.contains(name))
                 .count();
-        print(chosen.size() + " of " + all + " topics, " + Progress.size(bytes) + ": " + Texts.some(chosen));
+        print(chosen.size() + " of " + all + " topics, " + Progress.size(bytes + bytesInBucket) + ": "
+                + Texts.some(chosen));
+        if (bytesInBucket > 0) {
+            print(
+                    "Note: " + Progress.size(bytesInBucket)
+                            + " stay in the bucket, where the node reads them. Their objects exist, but only the verify command or --download checks their contents now.");
+        }
         missingSecrets.forEach(secret -> print("Note: Set again: " + secret));
         keptDefaults.forEach((key, value) -> print(
                 "Note: The server file has another default than the original, so topics without their own value get "
@@ -90,6 +96,14 @@ record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery m
             print("To end the freeze, and resume mirroring, retention and backups:");
             print("  " + CommandText.of("kagami bucket take-over", new CommandContext(null, List.of(), connection)));
         }
+    }
+
+    void dependsOn(String pin) {
+        print("The cluster needs the bucket, where the pin " + pin
+                + " keeps its records. After a take-over, it copies them and removes the pin.");
+        print("Only if you discard the cluster instead, remove the pin yourself:");
+        print("  kagami bucket pin " + CommandText.quoted(pin) + " --off --accept-loss --config "
+                + CommandText.quoted(session.options().config));
     }
 
     private String next(String mirror) {

@@ -5,6 +5,7 @@ import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.PointRecovery;
+import io.kagami.log.LogPrefix;
 import io.kagami.log.LogView;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.StartDigest;
@@ -36,6 +37,12 @@ final class RecoveredLog {
         this.head = head;
         this.before = before;
         this.transactions = transactions;
+    }
+
+    /** Leaves the first batches in the bucket. */
+    void beginAfter(LogPrefix prefix) {
+        log.restartAt(prefix, Math.max(head.facts().removedEnd(), head.facts().compactedTo()));
+        begun = true;
     }
 
     void append(ByteBuffer batches) {

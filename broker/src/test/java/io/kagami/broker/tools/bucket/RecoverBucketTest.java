@@ -32,6 +32,7 @@ import io.kagami.broker.transaction.core.Txn;
 import io.kagami.broker.transaction.core.TxnPhase;
 import io.kagami.broker.transaction.core.TxnRecord;
 import io.kagami.broker.transaction.core.TxnRecords;
+import io.kagami.log.AbortedTxn;
 import io.kagami.log.LogDirectories;
 import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
@@ -278,6 +279,89 @@ class RecoverBucketTest {
         assertThat(store.readUnpinned).isFalse();
         assertThat(store.objects.keySet()).isEqualTo(before);
         assertThat(lost()).isEmpty();
+    }
+
+    /** Returns the keys of four offloaded chunks with two offsets each, which a pack with the offset 8 follows. */
+    private List<String> offloadOrders() throws IOException {
+        List<String> chunks = new ArrayList<>();
+        for (int i = 0; i < 4; i++) {
+            chunks.add(backup.chunk(orders, 2L * i, batch(1, 1), i == 3 ? written(0) : batch(1, 1)));
+        }
+        backup.append(orders, batch(1, 1));
+        backup.pack();
+        backup.heads.compute(
+                orders,
+                (id, head) ->
+                        new BucketHead(1, 1, 0, 9, head.chunks(), head.tail(), 0, new BucketHead.Facts(-1, 2, 1), 2));
+        backup.point();
+        return chunks;
+    }
+
+    private void assertInBucketBelow(long offset) throws IOException {
+        assertThat(inLog("orders", LogView::startOffset)).isZero();
+        assertThat(inLog("orders", LogView::localStartOffset)).isEqualTo(offset);
+        assertThat(metadata().bucket().head(orders).offloadedEnd()).isEqualTo(offset);
+        assertThat(new Points(store).pins())
+                .extracting(Points.Pin::name)
+                .isEqualTo(
+                        offset == 0
+                                ? List.of()
+                                : List.of(Points.inheritedPinName(
+                                        metadata().bucket().prefix())));
+    }
+
+    @Test
+    void largeLogsStayInTheBucketAndSmallOnesAreDownloaded() throws IOException {
+        List<String> chunks = new ArrayList<>();
+        for (int i = 0; i < 9; i++) {
+            chunks.add(backup.chunk(orders, i, batch(1, 8 << 20)));
+        }
+        backup.chunk(backup.topic("small"), 0, batch(3, 1));
+        backup.point();
+        recover();
+        assertInBucketBelow(9);
+        assertThat(chunks.stream()
+                        .mapToInt(key -> store.reads.getOrDefault(key, 0))
+                        .sum())
+                .as("the last directory")
+                .isOne();
+        assertThat(offsets("small")).isEqualTo(range(0, 3));
+    }
+
+    @Test
+    void aTransactionThatIsOpenInTheBucketIsAborted() throws IOException {
+        offloadOrders();
+        recover();
+        assertInBucketBelow(8);
+        assertThat(this.<List<AbortedTxn>>inLog("orders", log -> log.abortedIn(8, 10)))
+                .containsExactly(new AbortedTxn(PRODUCER, 7, 9));
+        assertThat(inLog("orders", LogView::removals).endOffset()).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--download", "--versions", "--url=file:/other", "--without-secrets"})
+    void allIsDownloadedOnRequestOrUnlessTheNodeCanRelyOnTheBucket(String option) throws IOException {
+        offloadOrders();
+        store.readOnly = option.equals("--without-secrets");
+        recover(option);
+        assertInBucketBelow(0);
+        assertThat(metadata().bucket().isActive()).isFalse();
+        assertThat(offsets("orders")).containsExactly(0L, 1L, 2L, 3L, 4L, 5L, 6L, 8L);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1,missing", "2,short", "3,directory"})
+    void aLostChunkIsNotLeftForReadersToFind(int chunk, String fault) throws IOException {
+        String key = offloadOrders().get(chunk);
+        byte[] bytes = store.objects.remove(key);
+        if (!fault.equals("missing")) {
+            store.objects.put(key, new byte[fault.equals("short") ? 1 : bytes.length]);
+        }
+        run(StorageTool.FAILED);
+        assertThat(new Points(store).pins()).isEmpty();
+        recover("--accept-loss");
+        assertInBucketBelow(2L * chunk);
+        assertThat(lost()).contains("orders@" + 2 * chunk);
     }
 
     @Test
