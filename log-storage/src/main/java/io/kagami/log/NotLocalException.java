@@ -21,7 +21,7 @@ public final class NotLocalException extends RuntimeException {
         this.download = download;
     }
 
-    /** @param download completes within a bounded time; a repeated read then makes progress, or fails without a download */
+    /** @param download completes within a bounded time; repeated reads then make progress, or fail without a download */
     public static NotLocalException downloading(CompletionStage<?> download) {
         return new NotLocalException("the records are being read from the bucket", null, download);
     }

@@ -49,9 +49,9 @@ final class EvictedCopies {
     }
 
     /** On the partition's loop, before the replica acts on the image. */
-    void follow(LocalPartition replica, PartitionImage partition) {
+    void follow(PartitionId id, PartitionLog log, PartitionImage partition) {
         long limit = limitOf(partition);
-        Era era = eras.get(replica.id());
+        Era era = eras.get(id);
         if (era != null && limit <= era.limit) {
             era.limit = limit;
             return;
@@ -61,8 +61,8 @@ final class EvictedCopies {
         if (era != null) {
             era.next = next;
         }
-        eras.put(replica.id(), next);
-        attach(replica.id(), replica.log());
+        eras.put(id, next);
+        attach(id, log);
     }
 
     /** A mirror can create another topic with the same ID. */

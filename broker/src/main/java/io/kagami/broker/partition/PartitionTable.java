@@ -331,7 +331,7 @@ public final class PartitionTable implements Partitions {
                         new PartitionQueue(loops.assign(directory.rootOf(new LogName(topic.name(), number))));
                 work.add(loop.submit(() -> {
                     LocalPartition created = open(topic, number, loop, parsed, starting);
-                    copies.ifPresent(all -> all.follow(created, assignment));
+                    copies.ifPresent(all -> all.follow(created.id(), created.log(), assignment));
                     created.follow(topic, minIsr, rules);
                     place(created);
                     made.put(new LogName(topic.name(), number), created);
@@ -346,7 +346,7 @@ public final class PartitionTable implements Partitions {
                     || topic.role().isHandingOver() != old.role().isHandingOver()
                     || !Objects.equals(topic.mirror(), old.mirror())) {
                 work.add(onLoop(existing, () -> {
-                    copies.ifPresent(all -> all.follow(existing, assignment));
+                    copies.ifPresent(all -> all.follow(existing.id(), existing.log(), assignment));
                     existing.follow(topic, minIsr, rules);
                     if (reconfigured) {
                         existing.upkeep(log -> log.reconfigure(parsed.log()));

@@ -8,6 +8,8 @@ import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.Freeze;
+import io.kagami.broker.metadata.core.ObjectKey;
+import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.network.check.NodeFinding;
 import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.broker.storage.repair.BackupCopy;
@@ -22,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
@@ -58,6 +61,9 @@ public final class Upkeep implements AutoCloseable {
     private volatile List<Notice> pinNotices = List.of();
     /** The result for each pin since the last collection. */
     private final Map<Points.Pin, Optional<BucketException>> checkedPins = new ConcurrentHashMap<>();
+
+    /** The lost objects that readers have met, until the audit has them. */
+    private final Set<ObjectKey> unreadable = ConcurrentHashMap.newKeySet();
 
     private interface Work {
         /** Returns the pause before the next run, in milliseconds. */
@@ -128,6 +134,23 @@ public final class Upkeep implements AutoCloseable {
                 workers.execute(() -> job.run(prefix));
             }
         }
+    }
+
+    /** A reader has met a missing or damaged object. It does not block. */
+    public synchronized void onUnreadable(PartitionId partition, long from, long to, BucketException cause) {
+        ObjectKey key = ObjectKey.parse(cause.key()).orElse(null);
+        if (key == null || !state().isActive() || requests.isShutdown() || !unreadable.add(key)) {
+            return;
+        }
+        requests.execute(() -> {
+            try {
+                audit.onFault(new References.Fault(new References.Use(partition, from, to), key, cause));
+            } catch (BucketException e) {
+                LOG.debug("The next read reports {} again, whose loss is unconfirmed: {}", key, e.getMessage());
+            } finally {
+                unreadable.remove(key);
+            }
+        });
     }
 
     private long collectionPeriodMs() {

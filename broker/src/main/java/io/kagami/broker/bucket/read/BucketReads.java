@@ -23,7 +23,7 @@ import java.util.function.ToLongFunction;
 public final class BucketReads implements AutoCloseable {
     /**
      * @param cacheBytes on the disks; negative to derive it from their free space
-     * @param memoryBytes for the downloads in flight, again for the extents that no disk takes, and half of it for the indexes
+     * @param memoryBytes for the downloads in flight, again for the extents that no disk takes, and again for the indexes
      */
     record Limits(long cacheBytes, long memoryBytes, LongSupplier threads, LongSupplier bytesPerSecond) {
         static Limits of(ToLongFunction<BrokerKey> config) {
@@ -51,7 +51,7 @@ public final class BucketReads implements AutoCloseable {
 
     BucketReads(ObjectStore store, Limits limits, List<DiskSpace> disks) {
         this.store = store;
-        this.index = new IndexCache(limits.memoryBytes / 2);
+        this.index = new IndexCache(limits.memoryBytes);
         this.extents = new ExtentCache(limits, disks);
         this.downloads = new Downloads(limits, failures);
     }

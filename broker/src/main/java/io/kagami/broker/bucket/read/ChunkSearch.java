@@ -24,9 +24,15 @@ import java.util.PriorityQueue;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 
 /** Searches the chunks of one head. Its methods take ranges as a {@link RemoteLog} does, and the head must have them. */
 final class ChunkSearch {
+    private static final int SECTIONS_PER_PAGE = 64;
+
+    /** Later parts grow with their distance from the log start, which keeps their number small. */
+    private static final int SINGLE_PARTS = 16;
+
     /** A search that must not block needs an object. */
     static final class Miss extends RuntimeException {
         private static final long serialVersionUID = 1L;
@@ -56,6 +62,8 @@ final class ChunkSearch {
 
     private record Aborts(ObjectKey object) {}
 
+    private record Section(ChunkList.Page page, long startOffset) {}
+
     private final BucketReads reads;
     private final PartitionId partition;
     private final BucketHead head;
@@ -71,13 +79,18 @@ final class ChunkSearch {
     /** The first piece that can have a batch of the range with at least this timestamp. It is not clipped to the range. */
     Optional<Piece> firstPiece(long from, long to, long timestampMs) throws BucketException {
         List<Piece> found = new ArrayList<>();
-        visit(from, to, (maxTimestampMs, abortedFrom) -> maxTimestampMs >= timestampMs, chunk -> {
+        Filter filter = (maxTimestampMs, abortedFrom) -> maxTimestampMs >= timestampMs;
+        Visitor visitor = chunk -> {
             pieces(chunk, from, to).stream()
                     .filter(piece -> piece.extent().maxTimestampMs() >= timestampMs)
                     .findFirst()
                     .ifPresent(found::add);
             return found.isEmpty();
-        });
+        };
+        visit(from, from + 1, from + 1, filter, visitor);
+        if (found.isEmpty()) {
+            visit(from, to, to, filter, visitor);
+        }
         return found.stream().findFirst();
     }
 
@@ -135,7 +148,7 @@ final class ChunkSearch {
         LongSupplier bound = () -> found.isEmpty() || found.size() < countMax
                 ? firstOffsetBound
                 : found.get(found.size() - 1).firstOffset();
-        visit(from, to, (maxTimestampMs, abortedFrom) -> abortedFrom < bound.getAsLong(), chunk -> {
+        visit(from, to, firstOffsetBound, (maxTimestampMs, abortedFrom) -> abortedFrom < bound.getAsLong(), chunk -> {
             for (AbortedTxn abort : aborts(chunk)) {
                 if (abort.firstOffset() < firstOffsetBound
                         && abort.lastOffset() >= Math.max(from, chunk.startOffset())
@@ -150,10 +163,7 @@ final class ChunkSearch {
         return List.copyOf(found);
     }
 
-    /**
-     * Retention deletes while enough remains, so no part counts bytes from beyond the range. A page's bytes are spread over empty parts, because
-     * they can exceed an int.
-     */
+    /** Retention deletes while enough remains, so no part counts bytes from beyond the range. */
     List<SegmentFacts> parts(long from, long to) throws BucketException {
         List<SegmentFacts> parts = new ArrayList<>();
         Consumer<List<ChunkRef>> addChunks = chunks -> overlapping(chunks, from, to)
@@ -164,32 +174,48 @@ final class ChunkSearch {
                         chunk.maxTimestampMs())));
         for (ChunkList.Page page : head.chunks().pages()) {
             if (from < page.startOffset() && page.endOffset() <= to) {
-                for (long left = page.sizeInBytes(); left >= 0; left -= Integer.MAX_VALUE) {
-                    long end = left < Integer.MAX_VALUE ? page.endOffset() : page.startOffset();
-                    parts.add(part(page.startOffset(), end, left, page.maxTimestampMs()));
-                }
+                parts.add(part(page.startOffset(), page.endOffset(), page.sizeInBytes(), page.maxTimestampMs()));
             } else if (page.endOffset() > from && page.startOffset() < to) {
                 addChunks.accept(chunks(page));
             }
         }
         addChunks.accept(head.chunks().recent());
-        return List.copyOf(parts);
+        List<SegmentFacts> merged = new ArrayList<>();
+        for (int first = 0, next; first < parts.size(); first = next) {
+            next = Math.min(parts.size(), first + 1 + first / SINGLE_PARTS);
+            merged.add(parts.subList(first, next).stream()
+                    .reduce(ChunkSearch::merge)
+                    .orElseThrow());
+        }
+        return List.copyOf(merged);
+    }
+
+    /** Batches without a timestamp may be the newer ones. */
+    private static SegmentFacts merge(SegmentFacts older, SegmentFacts newer) {
+        long olderMs = older.largestTimestampMs();
+        long newerMs = newer.largestTimestampMs();
+        return part(
+                older.baseOffset(),
+                newer.endOffset(),
+                older.sizeInBytes() + newer.sizeInBytes(),
+                Math.min(olderMs, newerMs) < 0 ? -1 : Math.max(olderMs, newerMs));
     }
 
     private static SegmentFacts part(long from, long to, long bytes, long maxTimestampMs) {
-        return new SegmentFacts(from, to, (int) Math.min(Integer.MAX_VALUE, bytes), 0, -1, maxTimestampMs);
+        return new SegmentFacts(from, to, bytes, 0, -1, maxTimestampMs);
     }
 
     Optional<LogPrefix> prefix(long from, long to) throws BucketException {
         return download(to - 1, to, reader -> ChunkPrefixes.prefix(reader, partition, head, from, to));
     }
 
-    private void visit(long from, long to, Filter filter, Visitor visitor) throws BucketException {
+    /** @param horizon chunks may be left out if they and their aborted transactions begin at or above it */
+    private void visit(long from, long to, long horizon, Filter filter, Visitor visitor) throws BucketException {
         for (ChunkList.Page page : head.chunks().pages()) {
             if (page.endOffset() > from
                     && page.startOffset() < to
                     && filter.accepts(page.maxTimestampMs(), page.abortedFrom())
-                    && !visit(overlapping(chunks(page), from, to), filter, visitor)) {
+                    && !visit(overlapping(chunksNear(page, from, horizon), from, to), filter, visitor)) {
                 return;
             }
         }
@@ -228,6 +254,26 @@ final class ChunkSearch {
 
     private List<ChunkRef> chunks(ChunkList.Page page) throws BucketException {
         return load(page, page.startOffset(), page.endOffset(), reader -> ChunkPages.read(reads.store, page));
+    }
+
+    /** A fetch needs only one section of a page, so the cache serves far more partitions than it has room for pages. */
+    private List<ChunkRef> chunksNear(ChunkList.Page page, long from, long horizon) throws BucketException {
+        long span = 1 + (page.endOffset() - page.startOffset()) / SECTIONS_PER_PAGE;
+        long start = page.startOffset() + Math.max(0, from - page.startOffset()) / span * span;
+        long last = start + Math.min(span, page.endOffset() - start) - 1;
+        ToLongFunction<List<ChunkRef>> reach =
+                chunks -> overlapping(chunks, last, last + 1).get(0).endOffset();
+        Section key = new Section(page, start);
+        List<ChunkRef> section = reads.index.<List<ChunkRef>>get(key).orElse(null);
+        if (section == null) {
+            List<ChunkRef> rest = overlapping(chunks(page), start, page.endOffset());
+            long end = reach.applyAsLong(rest);
+            section = rest.stream()
+                    .filter(chunk -> Math.min(chunk.startOffset(), chunk.abortedFrom()) < end)
+                    .toList();
+            reads.index.put(key, section);
+        }
+        return horizon <= reach.applyAsLong(section) ? section : chunks(page);
     }
 
     /** The pieces with batches that overlap the range. */

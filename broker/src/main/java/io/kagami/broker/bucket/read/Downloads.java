@@ -33,6 +33,9 @@ final class Downloads {
     /** Leaves half of the store's connections to the backup. */
     private static final int THREADS_MAX = 32;
 
+    /** The readers of a queued download are woken after this time. It is dropped if none of them asks again. */
+    private static final long WAKE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     /** A queued read fails when none has succeeded for this long. */
     private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -59,8 +62,9 @@ final class Downloads {
 
     private static final class Task {
         final Job job;
-        final CompletableFuture<Void> ended = new CompletableFuture<>();
+        CompletableFuture<Void> ended = new CompletableFuture<>();
         long sinceNanos = Platform.nanoTime();
+        long demandedNanos;
         Throwable failure;
         ByteBuffer pooled;
 
@@ -121,7 +125,10 @@ final class Downloads {
                 (job.bytes() == 0 ? lookups : extents).add(task);
                 dispatch();
             }
+        } else if (task.failure == null && task.ended.isDone()) {
+            task.ended = new CompletableFuture<>();
         }
+        task.demandedNanos = platform.monotonicNanos();
         return task.failure == null
                 ? NotLocalException.downloading(task.ended)
                 : NotLocalException.unavailable(
@@ -240,7 +247,7 @@ final class Downloads {
     }
 
     private void tick() {
-        List<Task> stalled = new ArrayList<>();
+        List<CompletableFuture<Void>> woken = new ArrayList<>();
         synchronized (this) {
             ticking = false;
             long now = platform.monotonicNanos();
@@ -255,13 +262,18 @@ final class Downloads {
             }
             for (Deque<Task> queue : List.of(lookups, extents)) {
                 while (!queue.isEmpty() && now - Math.max(succeededNanos, queue.element().sinceNanos) >= STALL_NANOS) {
-                    stalled.add(queue.element());
+                    woken.add(queue.element().ended);
                     fail(queue.remove(), new TimeoutException(stallReason(now)));
                 }
+                queue.stream()
+                        .filter(task -> now - task.demandedNanos >= WAKE_NANOS)
+                        .forEach(task -> woken.add(task.ended));
+                queue.removeIf(
+                        task -> now - task.demandedNanos >= 2 * WAKE_NANOS && tasks.remove(task.job.key(), task));
             }
             dispatch();
         }
-        stalled.forEach(task -> task.ended.complete(null));
+        woken.forEach(ended -> ended.complete(null));
     }
 
     private String stallReason(long now) {

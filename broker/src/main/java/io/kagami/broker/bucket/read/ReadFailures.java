@@ -18,6 +18,9 @@ final class ReadFailures {
     /** Readers retry, so a failure that does not recur for this long affects nobody. */
     private static final long CURRENT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+    /** A read of a lost object fails at once, and so recurs sooner. */
+    private static final long LOSS_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     record Failure(PartitionId partition, Object key, Throwable cause, long atNanos) {
         private boolean isLoss() {
             return cause instanceof BucketException bucket && bucket.isLoss();
@@ -48,7 +51,9 @@ final class ReadFailures {
     }
 
     synchronized List<Failure> current() {
-        last.values().removeIf(failure -> Platform.nanoTime() - failure.atNanos >= CURRENT_NANOS);
+        last.values()
+                .removeIf(failure ->
+                        Platform.nanoTime() - failure.atNanos >= (failure.isLoss() ? LOSS_NANOS : CURRENT_NANOS));
         return List.copyOf(last.values());
     }
 
