@@ -61,6 +61,10 @@ final class Catalogue {
         rows.add(new BucketPointsRow());
         rows.add(new BucketChunksRow());
         rows.add(new BucketSteadyRow());
+        rows.addAll(BucketReadRow.ALL);
+        rows.add(new BucketFileRow());
+        rows.add(new BucketFirstRecordRow());
+        rows.add(new BucketHungRow());
         rows.add(new ConnectionsRow());
         rows.add(new ReconnectRow());
         rows.add(new SlowProviderRow());

@@ -18,6 +18,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 
@@ -25,6 +26,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 record PlainSdk(S3Client client, String bucket, List<Part> parts) {
     private static final int THREADS = 4;
     private static final int OBJECT_BYTES = 16 << 20;
+    private static final int RANGE_BYTES = 4 << 20;
     private static final int WRITE_BYTES = 1 << 20;
     private static final int WARM_UP_OBJECTS = 32;
 
@@ -43,6 +45,30 @@ record PlainSdk(S3Client client, String bucket, List<Part> parts) {
             }
         }
         return new PlainSdk(client, bucket, parts);
+    }
+
+    /** The large objects in the bucket, in ranges of 4 MiB. */
+    static PlainSdk ofRanges(S3Client client, String bucket) {
+        List<Part> parts = new ArrayList<>();
+        client.listObjectsV2Paginator(list -> list.bucket(bucket)).contents().forEach(object -> {
+            for (long at = 0; at + RANGE_BYTES / 2 < object.size(); at += RANGE_BYTES) {
+                parts.add(new Part(object.key(), null, at, (int) Math.min(RANGE_BYTES, object.size() - at)));
+            }
+        });
+        return new PlainSdk(client, bucket, parts);
+    }
+
+    /** Returns the bytes that it has read into its buffers. */
+    long readRanges() throws InterruptedException, ExecutionException {
+        AtomicLong bytes = new AtomicLong();
+        forEachPart((part, buffer) -> {
+            String range = "bytes=" + part.position + "-" + (part.position + part.size - 1);
+            try (InputStream in =
+                    client.getObject(get -> get.bucket(bucket).key(part.key).range(range))) {
+                bytes.addAndGet(in.readNBytes(buffer, 0, buffer.length));
+            }
+        });
+        return bytes.get();
     }
 
     /** The first objects, for another bucket. */

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Speaks to one broker of 127.0.0.1 over one blocking socket, with requests written by hand and batches never decoded: what it costs
@@ -182,7 +183,9 @@ final class RawClient implements AutoCloseable {
                 int partition = in.getInt();
                 short error = in.getShort();
                 if (error != 0) {
-                    throw new IOException("Fetch of " + topic + "-" + partition + ": error " + error);
+                    throw new IOException(
+                            "Fetch of " + topic + "-" + partition + ": error " + error,
+                            Errors.forCode(error).exception());
                 }
                 in.position(in.position() + Long.BYTES + Long.BYTES);
                 int aborted = in.getInt();

@@ -129,6 +129,11 @@ final class Targets {
                 BucketPointsRow.NAME,
                 BucketChunksRow.NAME,
                 BucketSteadyRow.NAME,
+                BucketFileRow.NAME,
+                BucketFirstRecordRow.NAME,
+                BucketHungRow.NAME,
+                BucketReadRow.ALL.get(0).name(),
+                BucketReadRow.ALL.get(1).name(),
                 CLUSTER_HALF,
                 CLUSTER_MANY,
                 RECORD_FEW,
@@ -301,6 +306,18 @@ final class Targets {
                         Double::sum)));
         String steady = BucketSteadyRow.NAME;
         all.add(plain(steady + " CPU against no bucket", Side.AT_MOST, 1.2, 1.05, "x", steady, BucketSteadyRow.RATIO));
+        for (Row row : BucketReadRow.ALL) {
+            all.add(plain(
+                    row.name() + " against the SDK", Side.AT_LEAST, 0.7, 0.95, "x", row.name(), BucketReadRow.RATIO));
+            all.add(plain(
+                    row.name() + " peak RSS of a node", Side.AT_MOST, 512, 384, " MiB", row.name(), Trio.NODE_RSS));
+        }
+        String file = BucketFileRow.NAME;
+        all.add(times(file + " MB/s against kafka", Side.AT_LEAST, 1, 2, file, "MB/s", Systems.KAFKA));
+        String first = BucketFirstRecordRow.NAME;
+        all.add(plain(first + " with tenfold data", Side.AT_MOST, 1.3, 1.05, "x", first, BucketFirstRecordRow.RATIO));
+        String hung = BucketHungRow.NAME;
+        all.add(plain(hung + " p99 against no readers", Side.AT_MOST, 1.5, 1.1, "x", hung, BucketHungRow.RATIO));
     }
 
     private static void brokers(List<Target> all) {

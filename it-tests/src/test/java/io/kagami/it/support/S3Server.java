@@ -47,7 +47,12 @@ public final class S3Server implements AutoCloseable {
                 dir.resolve("credentials"),
                 "[default]\naws_access_key_id = " + ACCESS_KEY + "\naws_secret_access_key = " + SECRET_KEY + "\n");
         endpoint = URI.create("http://127.0.0.1:" + Ports.free());
-        client = S3Client.builder()
+        client = client(endpoint);
+    }
+
+    /** The plain SDK, for a proxy in front of a server. */
+    public static S3Client client(URI endpoint) {
+        return S3Client.builder()
                 .endpointOverride(endpoint)
                 .region(Region.US_EAST_1)
                 .forcePathStyle(true)

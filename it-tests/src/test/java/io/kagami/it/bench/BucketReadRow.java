@@ -1,0 +1,58 @@
+package io.kagami.it.bench;
+
+import io.kagami.it.support.S3Server;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import software.amazon.awssdk.services.s3.S3Client;
+
+/** A client fetches one offloaded partition from SeaweedFS. The plain SDK reads the same objects in parallel ranges, and discards them. */
+record BucketReadRow(int delayMs) implements Row {
+    static final List<BucketReadRow> ALL = List.of(new BucketReadRow(0), new BucketReadRow(30));
+    static final String RATIO = "read against the SDK";
+    private static final String BUCKET = "kagami";
+    private static final String ENDPOINT = "bucket.endpoint";
+
+    @Override
+    public String name() {
+        return "bucket-read-" + delayMs + "ms";
+    }
+
+    @Override
+    public List<String> systems() {
+        return List.of(Systems.KAGAMI);
+    }
+
+    @Override
+    public boolean ofTargets() {
+        return true;
+    }
+
+    @Override
+    public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
+        lab.quiet();
+        int mebibytes = lab.options().sizeMiB() / 2;
+        try (S3Server s3 = S3Server.seaweedFs(name());
+                SlowEndpoint slow = new SlowEndpoint(s3.newBucket(BUCKET).get(ENDPOINT))) {
+            Map<String, String> settings = History.settings(s3.settings(BUCKET), mebibytes);
+            if (delayMs > 0) {
+                settings.put(ENDPOINT, slow.endpoint());
+            }
+            try (KagamiServer server =
+                            KagamiServer.start(system, lab.dir("kagami"), lab.options(), name() + "-" + run, settings);
+                    S3Client client = S3Server.client(URI.create(settings.get(ENDPOINT)))) {
+                History history = History.offloaded(server.port(), mebibytes, lab.options());
+                PlainSdk sdk = PlainSdk.ofRanges(client, BUCKET);
+                slow.delayBy(Duration.ofMillis(delayMs));
+                sdk.readRanges();
+                Map<String, Double> figures = history.measure(server.pid());
+                Machine.settle();
+                long began = System.nanoTime();
+                figures.put("SDK MB/s", sdk.readRanges() / 1e6 / Wait.secondsSince(began));
+                figures.put(RATIO, figures.get("MB/s") / figures.get("SDK MB/s"));
+                return figures;
+            }
+        }
+    }
+}
