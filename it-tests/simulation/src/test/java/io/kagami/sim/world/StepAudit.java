@@ -1,6 +1,7 @@
 package io.kagami.sim.world;
 
 import io.kagami.broker.BrokerAccess;
+import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PartitionImage;
@@ -94,6 +95,14 @@ final class StepAudit {
         PartitionImage image = leader.image();
         long highWatermark = state.watermarks().high();
         Committed before = committed.put(leader.id(), new Committed(image.leaderEpoch(), highWatermark));
+        // After a truncation, a member may lack offloaded offsets. It takes them from the bucket before it leads.
+        BucketHead head = running()
+                .filter(Node::ready)
+                .map(node -> node.partitions().image().bucket().head(leader.id()))
+                .orElse(BucketHead.NONE);
+        if (head.isOffloaded() && highWatermark <= head.offloadedEnd()) {
+            return;
+        }
         boolean risen = before != null && before.highWatermark() < highWatermark;
         if (risen && before.leaderEpoch() == image.leaderEpoch()) {
             checkAcknowledged(state, leader);
