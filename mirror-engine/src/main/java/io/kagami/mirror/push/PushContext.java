@@ -1,6 +1,7 @@
 package io.kagami.mirror.push;
 
 import io.kagami.log.NotLocalException;
+import io.kagami.log.StaleViewException;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.WriteLease;
 import io.kagami.mirror.core.push.PushProgress;
@@ -100,10 +101,24 @@ final class PushContext {
                             return log.view().isLocalFrom(fromOffset)
                                     ? CompletableFuture.completedFuture(work.apply(log))
                                     : CompletableFuture.supplyAsync(
-                                            () -> work.apply(log(id)),
+                                            () -> despiteEviction(id, work),
                                             mirror.pushes().bucketReaders());
                         },
                         mirror.pushes().readers());
+    }
+
+    /** The local segments of a view can be evicted while the work waits for a download. */
+    private <T> T despiteEviction(MirrorPartition id, Function<LeaderLog, T> work) {
+        while (true) {
+            LeaderLog log = log(id);
+            try {
+                return work.apply(log);
+            } catch (StaleViewException e) {
+                if (log(id).view().localStartOffset() == log.view().localStartOffset()) {
+                    throw e;
+                }
+            }
+        }
     }
 
     /** Hands out a broker's connections in turn. */

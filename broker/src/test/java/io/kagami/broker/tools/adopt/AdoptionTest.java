@@ -12,6 +12,7 @@ import io.kagami.broker.tools.adopt.core.KafkaMetadata;
 import io.kagami.log.LogName;
 import io.kagami.log.OffsetTable;
 import io.kagami.log.disk.FileDisk;
+import io.kagami.log.segment.FileNames;
 import io.kagami.protocol.kraft.KafkaMetadataReader;
 import io.kagami.protocol.kraft.KafkaRecords;
 import io.kagami.protocol.records.BatchBuilder;
@@ -364,6 +365,12 @@ class AdoptionTest {
                 snapshot,
                 java.util.Arrays.copyOf(bytes, 12 + ByteBuffer.wrap(bytes).getInt(8)));
         assertThat(run().err()).contains(snapshot + " is damaged", "its end is missing");
+    }
+
+    @Test
+    void aLogWithEvictedRecordsIsNotAdopted() throws IOException {
+        Files.createFile(source.resolve("t-1").resolve(FileNames.EVICTED));
+        assertThat(run().out()).containsPattern("refused +partition 1 ");
     }
 
     @Test

@@ -7,25 +7,35 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.cli.CliAccess;
+import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.align.Salvaged;
+import io.kagami.sim.Seeds;
 import io.kagami.sim.mirror.Operator.CliResult;
 import io.kagami.sim.runtime.Threshold;
+import io.kagami.sim.source.Target;
+import io.kagami.sim.source.TransactionalId;
+import io.kagami.sim.source.Transactions;
 import io.kagami.sim.world.MachineProcess;
 import io.kagami.sim.world.Node;
+import io.kagami.sim.world.World;
 import java.io.StringWriter;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Verifications, salvages, restores and failovers of a mirror topic whose records are in the bucket. */
 class OffloadedMirrorTest {
     private static final long HISTORY_PASSED_MS = 40_000;
+    private static final int COMMITTED_RECORDS = 33;
 
     private static void pinEverySalvage(OffloadWorld o) {
         o.world.scheduler().hooks().lower(Threshold.DOWNLOAD_BYTES_MAX, 1);
@@ -128,13 +138,13 @@ class OffloadedMirrorTest {
     void aPinnedFileWithoutItsChunksFailsInsteadOfOmittingThem() {
         simulate(1, o -> {
             pinEverySalvage(o);
-            List<String> objects = o.bucket.keys().stream()
-                    .filter(key -> ObjectKey.parse(key).isPresent())
-                    .toList();
+
             deleteUnread(o, 48);
             awaitStart(o);
             o.mirror.kill(o.world.nodes().get(0), false);
-            objects.forEach(o.bucket::corrupt);
+            o.bucket.keys().stream()
+                    .filter(key -> ObjectKey.parse(key).isPresent())
+                    .forEach(o.bucket::corrupt);
             assertThat(salvage(o, "read FILE --server-config " + Node.CONFIG).exitCode())
                     .isEqualTo(1);
             assertThat(salvage(o, "read FILE --server-config /absent").exitCode())
@@ -187,6 +197,73 @@ class OffloadedMirrorTest {
             assertThat(pins(o)).hasSize(1);
             assertThat(salvagedOffsets(o)).isEqualTo(written);
         });
+    }
+
+    @Test
+    void anExportHasTheCommittedRecords(@TempDir Path directory) {
+        simulate(1, o -> {
+            CliResult export = o.mirror.operator.cli(
+                    "storage",
+                    "export",
+                    directory.resolve("export-" + o.id().topicId()).toString(),
+                    "--topics",
+                    TOPIC,
+                    "--json");
+            assertThat(export.exitCode()).as(export.err()).isZero();
+            assertThat(export.out()).containsPattern("\"records\": ?" + COMMITTED_RECORDS + "\\b");
+        });
+    }
+
+    @Test
+    void theAcceptanceOfAHeldConfigCountsTheOffloadedRecords() {
+        simulate(1, o -> {
+            o.mirror.source.configs.put(TOPIC, Map.of("retention.ms", "1000"));
+            o.mirror.run(15_000);
+            assertThat(ok(o.mirror.operator.recover(TOPIC, Permit.ACCEPT_CONFIG, Permit.DRY_RUN))
+                            .topics()
+                            .get(0)
+                            .causes())
+                    .extracting(notice -> notice.values().get("records"))
+                    .contains(String.valueOf(COMMITTED_RECORDS));
+        });
+    }
+
+    @Test
+    void aConsistentFailoverTruncatesWithoutTheBucket() {
+        Seeds.forEach(
+                1,
+                seed -> World.run(seed, world -> {
+                    OffloadWorld o = new OffloadWorld(world, 3, Map.of());
+                    new Target(o.mirror.source);
+                    TransactionalId producer = new Transactions(o.mirror.source).register("bank", 7_000, 0, 2);
+                    producer.initialize();
+                    o.mirror.configs.putAll(
+                            Map.of("failover.consistent", "true", "topics.include", TOPIC, "topics.offload", TOPIC));
+                    o.mirror.startMirror();
+                    commitThree(o, producer);
+                    o.awaitEvicted(2);
+                    o.mirror.source.logs("__transaction_state").forEach(log -> log.delayMs = 600_000);
+                    commitThree(o, producer);
+                    o.mirror.source.stopAll();
+                    o.setBucket(SimBucket.Result.HANG);
+
+                    ok(o.mirror.operator.stop(TOPIC, Permit.CONSISTENT));
+                    o.setBucket(SimBucket.Result.SUCCESS);
+                    assertThat(o.mirror.applications.countCommitted(OffloadWorld.PARTITION))
+                            .isEqualTo(3);
+                    assertThat(salvagedOffsets(o)).contains(8L, 10L);
+                }));
+    }
+
+    private static void commitThree(OffloadWorld o, TransactionalId producer) {
+        for (int i = 0; i < 3; i++) {
+            producer.begin();
+            producer.send(
+                    OffloadWorld.PARTITION, o.source, new SimpleRecord(o.mirror.source.env.wallMs(), new byte[2_000]));
+            producer.end(true);
+            producer.awaitCompletion();
+            o.mirror.run(4_000);
+        }
     }
 
     private static void evictTheLastBatch(OffloadWorld o) {

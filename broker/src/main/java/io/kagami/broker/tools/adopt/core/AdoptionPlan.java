@@ -261,7 +261,7 @@ public record AdoptionPlan(List<Row> rows, List<Journal.Log> logs, List<ClusterR
         private Map<String, String> configs(SourceCatalog.Topic topic, List<String> dropped) throws Refused {
             if ("true".equals(topic.configs().get("remote.storage.enable"))) {
                 throw new Refused(
-                        "a part of it may be in tiered storage (remote.storage.enable=true), which Kagami does not support");
+                        "a part of it may be in tiered storage (remote.storage.enable=true), which adoption cannot read");
             }
             Map<String, String> all = new TreeMap<>(inherited);
             all.putAll(topic.configs());
