@@ -193,10 +193,10 @@ public final class BucketCommand implements Runnable {
             mixinStandardHelpOptions = true,
             sortOptions = false,
             description = {
-                "Download a point into the empty directories of a new cluster.",
+                "Recover a point into the empty directories of a new cluster.",
                 "--config describes its one node, which others can join later. Records and groups keep their offsets. The cluster starts"
                         + " frozen: it mirrors, deletes and uploads nothing, but can fail over and push.",
-                "The point is pinned meanwhile, unless the keys are read-only. After an interruption, run the same command again."
+                "Large logs stay in the bucket under a pin; with read-only keys, they are downloaded. After an interruption, run the same command again."
             },
             footer = {
                 "  kagami bucket recover --config new.properties --key-file mirror-secrets.key",
