@@ -381,15 +381,19 @@ public final class RetainedSegments {
         }
     }
 
-    /** Turns all files into salvage files, and returns those. */
-    public List<Path> salvage(TailId key, String topic) throws IOException {
+    /**
+     * Turns all files into salvage files, and returns those.
+     *
+     * @param restoredOffset the name of a pinned range begins there, so that the log's records are not produced again
+     */
+    public List<Path> salvage(TailId key, String topic, long restoredOffset) throws IOException {
         List<Path> files = new ArrayList<>();
         for (Part part : List.copyOf(partsOf(key).values())) {
             Path file = new SalvageFiles(disk, part.root)
                     .fileOf(
                             new LogName(topic, key.partition()),
                             key.topicId(),
-                            part.from,
+                            part.pinned ? Math.max(part.from, restoredOffset) : part.from,
                             part.to,
                             "-handover" + key.id());
             if (disk.exists(part.file)) {

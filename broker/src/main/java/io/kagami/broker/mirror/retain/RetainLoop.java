@@ -214,7 +214,7 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
             return deleteBelow(key, Long.MAX_VALUE, replica);
         } else if (!copy.isPending()) {
             return deleteBelow(key, copy.restoredOffset(), replica)
-                    .thenCompose(deleted -> run(() -> salvage(key, topic)));
+                    .thenCompose(deleted -> run(() -> salvage(key, topic, copy)));
         }
         // Before its truncation, the replica still has the high watermark of the original log.
         return replica.isPresent() && mirroring.settled(node.cluster().nodeId())
@@ -235,8 +235,8 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
                         .thenCompose(released -> run(() -> files.deleteBelow(key, offset)));
     }
 
-    private void salvage(TailId key, TopicImage topic) throws IOException {
-        for (Path file : files.salvage(key, topic.name())) {
+    private void salvage(TailId key, TopicImage topic, CopyBack copy) throws IOException {
+        for (Path file : files.salvage(key, topic.name(), copy.restoredOffset())) {
             LOG.atWarn()
                     .addKeyValue("file", file)
                     .log("A failover did not restore these handed-over records, so they are kept in a salvage file");

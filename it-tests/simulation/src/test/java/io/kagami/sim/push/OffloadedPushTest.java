@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.push.Push;
+import io.kagami.protocol.records.SalvageName;
 import io.kagami.sim.Seeds;
 import io.kagami.sim.bucket.SimBucket;
 import io.kagami.sim.runtime.Threshold;
@@ -106,13 +107,20 @@ class OffloadedPushTest {
     @Test
     void aFailoverWithoutTheBucketKeepsThePinsForSalvageFiles() {
         simulate(1, true, world -> {
-            EarlyOutage outage = handOverAndLoseTheTarget(world);
+            EarlyOutage outage = new EarlyOutage(world);
+            outage.handOver(log -> log.history.floorKey(log.end / 2));
+            world.mirror.run(3_000);
+            outage.strike(EarlyOutage.Kind.TARGET_DOWN);
+            long copiedBack = world.mirror.log(TOPIC, 0).end();
             bucket.faults = call -> SimBucket.Result.OUTAGE;
             world.insist(() -> world.operator.stop(TOPIC, Permit.FORCE));
             bucket.faults = call -> SimBucket.Result.SUCCESS;
             outage.awaitNoFiles();
             assertThat(EarlyOutage.files(world.simulated.nodes().get(0), "salvage/t0-0"))
-                    .isNotEmpty();
+                    .map(path -> SalvageName.parse(path.substring(path.lastIndexOf('/') + 1))
+                            .fromOffset())
+                    .contains(copiedBack)
+                    .allMatch(offset -> offset >= copiedBack);
             assertThat(isPinned()).isTrue();
         });
     }
