@@ -17,6 +17,7 @@ import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.network.check.NodeFinding;
 import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.broker.partition.PartitionTable;
+import io.kagami.broker.storage.repair.OffloadRepair;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import java.time.InstantSource;
 import java.util.List;
@@ -54,6 +55,7 @@ public final class Backup implements AutoCloseable {
         BucketAccess access = new BucketAccess(config, store, credentials, partitions::replicas);
         calls.serve(AccessCalls.class, key -> access);
         upkeep = store.map(opened -> new Upkeep(opened, config.orElseThrow(), cluster, calls));
+        upkeep.ifPresent(local -> reads.orElseThrow().reportLossesTo(local::onUnreadable));
         downloads = store.map(opened -> new LogDownloads(cluster, partitions, calls));
         rounds = new RoundLoop(
                 cluster,
@@ -81,6 +83,10 @@ public final class Backup implements AutoCloseable {
 
     public List<NodeFinding> offloadFindings() {
         return offload.map(OffloadLoop::findings).orElse(List.of());
+    }
+
+    public Optional<OffloadRepair> offloadRepair() {
+        return uploader.map(Uploader::offloadRepair);
     }
 
     public Optional<Upkeep> upkeep() {

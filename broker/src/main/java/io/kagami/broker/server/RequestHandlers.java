@@ -441,6 +441,7 @@ public final class RequestHandlers {
                         mirrors.states()::readState,
                         backup.upkeep().map(Upkeep::copy)));
         repairs.recordLossesIn(mirrors::onLoss);
+        backup.offloadRepair().ifPresent(repair -> repairs.include(repair, mirrors.damage()::propose));
         ScrubCheckpoint checkpoint = new ScrubCheckpoint(
                 new WatchedDisk(new FileDisk(), storage.watch()),
                 config.metadataDir(),

@@ -7,6 +7,7 @@ import io.kagami.log.AbortedTxn;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
 import io.kagami.log.core.EpochHistory;
+import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.ProducerSnapshot;
 import io.kagami.log.core.ProducerTable;
 import java.nio.ByteBuffer;
@@ -77,6 +78,11 @@ public record ChunkSummary(
                 AbortedTxn other = byMarker.getOrDefault(own.lastOffset(), own);
                 return other.producerId() == own.producerId() && other.firstOffset() < own.firstOffset() ? other : own;
             });
+        }
+
+        /** The producers with an open transaction, by its first offset. */
+        public List<ProducerEntry> open() {
+            return producers.openEntries();
         }
 
         public void expireProducers(long nowMs) {

@@ -34,6 +34,7 @@ final class ChunkUploads {
     private final BucketReader reader;
     private final int chunkBytes;
     private final ReadBack readBack;
+    private final Replacements replacements;
     private LongSupplier bytesPerSecond = () -> Long.MAX_VALUE;
     /** What the rate allows until the next poll. It is negative after a larger chunk. */
     private double creditBytes;
@@ -51,7 +52,12 @@ final class ChunkUploads {
         this.chain = new ChunkChain(store);
         this.reader = reader;
         this.readBack = new ReadBack(store, lanes);
+        this.replacements = new Replacements(lanes, store, readBack, this::spend);
         this.chunkBytes = chunkBytes;
+    }
+
+    Replacements replacements() {
+        return replacements;
     }
 
     void limitRate(LongSupplier limit) {
@@ -191,10 +197,7 @@ final class ChunkUploads {
         ObjectKey key = ObjectBuilder.newKey(bucket.prefix(), bucket.round());
         run.onRead(contents, key.round());
         log.compactedTo = Math.max(log.compactedTo, contents.compactedTo());
-        creditBytes -= chunkBytes - lane.arena().remaining();
-        if (creditBytes < 0) {
-            lanes.pause(true);
-        }
+        spend(chunkBytes - lane.arena().remaining());
         return chain.store(log.source, link, range, key, lane)
                 .thenCompose(chunk -> log.readsBack()
                         ? lane.call(() -> readBack.chunk(log.source.id(), chunk, lane.arena()))
@@ -221,6 +224,13 @@ final class ChunkUploads {
                     offer(log);
                     return null;
                 });
+    }
+
+    private void spend(long bytes) {
+        creditBytes -= bytes;
+        if (creditBytes < 0) {
+            lanes.pause(true);
+        }
     }
 
     private void backOff() {

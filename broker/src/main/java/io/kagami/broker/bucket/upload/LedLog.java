@@ -3,6 +3,7 @@ package io.kagami.broker.bucket.upload;
 import io.kagami.broker.bucket.upload.core.ChunkRun;
 import io.kagami.broker.bucket.upload.core.LogCopy;
 import io.kagami.broker.bucket.upload.core.LogState;
+import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.broker.partition.BackupSource;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -71,9 +72,9 @@ final class LedLog {
                 && source.term().equals(term);
     }
 
-    void plan(LogState state, long floor, long nowMs, long tailMs) {
+    void plan(LogState state, BucketState bucket, long nowMs, long tailMs) {
         Optional<ChunkRun> before = copy.renewal();
-        copy.plan(state, floor, nowMs);
+        copy.plan(state, bucket.prefix(), bucket.floor(), nowMs);
         copy.expireTail(nowMs, tailMs, Math.floorMod(source.id().hashCode() * 0x9E3779B97F4A7C15L, tailMs));
         if (!copy.renewal().equals(before)) {
             holdForRenewal();

@@ -125,7 +125,7 @@ final class LocalRound {
         LogState state = LogState.of(view, committed, source.isCompacted());
         long needed = view.startOffset();
         if (log.copy != null) {
-            log.plan(state, bucket.floor(), nowMs, context.limits.tailMs());
+            log.plan(state, bucket, nowMs, context.limits.tailMs());
             needed = log.copy.unstored(Long.MAX_VALUE).first();
         }
         // In an outage or a backlog, the holds of successive rounds could otherwise keep records until the disk is
@@ -195,7 +195,7 @@ final class LocalRound {
                         if (log.offloads) {
                             log.copy.beginOffloading();
                         }
-                        log.plan(mark.log, bucket.floor(), nowMs, context.limits.tailMs());
+                        log.plan(mark.log, bucket, nowMs, context.limits.tailMs());
                         context.chunks.offer(log);
                     }
                 });

@@ -67,6 +67,18 @@ final class RangeRead {
         }
     }
 
+    /** The first verified batches of the range; none unless the disk has its start. */
+    static ByteBuffer localBatches(LogView view, long from, long to, int bytesMax) throws IOException {
+        if (from < view.localStartOffset() || from >= view.endOffset()) {
+            return ByteBuffer.allocate(0);
+        }
+        try (LogReader.Chunk chunk = new LogReader(view, LogReader.Check.ALL, bytesMax)
+                .read(from, to)
+                .orThrow()) {
+            return chunk.bytes();
+        }
+    }
+
     static long sizeOf(BackupSource log, OffsetRanges offsets) throws IOException {
         return onView(log, view -> offsets.ranges().stream()
                 .mapToLong(range -> view.sizeFrom(range.from()) - view.sizeFrom(range.to()))
@@ -125,8 +137,8 @@ final class RangeRead {
 
     /** Reads one extent. Returns false if it is not the first, and its batch exceeds the room. */
     private boolean readLocal(LogView view, long to, long revision, int room) throws IOException {
-        if (offset < view.startOffset() || to > view.endOffset()) {
-            throw new LogChanged("records were deleted or truncated");
+        if (offset < view.localStartOffset() || to > view.endOffset()) {
+            throw new LogChanged("records were deleted, evicted or truncated");
         }
         if (view.removals().endOffset() > offset && view.removals().revision() != revision) {
             throw new LogChanged("tombstones have expired");

@@ -9,6 +9,7 @@ import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.node.HeapPlan;
 import io.kagami.broker.partition.BackupSource;
 import io.kagami.broker.partition.PartitionTable;
+import io.kagami.broker.storage.repair.OffloadRepair;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.platform.Platform;
 import java.time.InstantSource;
@@ -133,6 +134,7 @@ public final class Uploader implements UploadCalls, AutoCloseable {
             current = new LocalRound(context, bucket, clock.millis(), current.nextPackBytes());
             context.chunks().onRound(bucket, context.limits().roundMs);
             logs.values().forEach(current::markStart);
+            context.chunks().replacements().onRound(bucket, logs.values());
             poll();
         });
     }
@@ -201,6 +203,10 @@ public final class Uploader implements UploadCalls, AutoCloseable {
                 log.copy.onDamaged(generation, startOffset, endOffset);
             }
         });
+    }
+
+    public OffloadRepair offloadRepair() {
+        return context.chunks().replacements();
     }
 
     /** Limits the upload of chunks. Packs are small, and keep the points recent. */

@@ -57,6 +57,8 @@ final class Donors {
     private final Map<Replica, Source> askedSources = new HashMap<>();
     private final Set<Replica> incomplete = new HashSet<>();
 
+    private boolean onlyLocal;
+
     private record Fetched(Chunk chunk, int throttleMs) {}
 
     Donors(Cluster cluster, NodeCalls calls, Inspections sources, MirrorStates states, Optional<BackupCopy> backup) {
@@ -65,6 +67,12 @@ final class Donors {
         this.sources = sources;
         this.states = states;
         this.backup = backup;
+    }
+
+    /** For a repair of the bucket, which no replica may answer from there. */
+    Donors onlyLocal() {
+        onlyLocal = true;
+        return this;
     }
 
     /** The in-sync replicas, the other replicas, the bucket, and the source. */
@@ -166,8 +174,8 @@ final class Donors {
                     replica.topic(), replica.topicId(), replica.partition(), replica.leaderEpoch(), from, to);
             try {
                 LocalDonor.requireSettled(replica, range);
-                Chunk chunk = calls.on(node, RepairCalls.class, "", TIMEOUT_MS)
-                        .read(range)
+                RepairCalls peer = calls.on(node, RepairCalls.class, "", TIMEOUT_MS);
+                Chunk chunk = (onlyLocal ? peer.readLocal(range) : peer.read(range))
                         .toCompletableFuture()
                         .join();
                 if (node == replica.role().image().leader() && chunk.startOffset() > from) {

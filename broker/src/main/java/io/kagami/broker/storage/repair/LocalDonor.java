@@ -23,10 +23,15 @@ record LocalDonor(Partitions partitions, Executor reader) implements RepairCalls
 
     @Override
     public CompletionStage<Chunk> read(Range range) {
-        return CompletableFuture.supplyAsync(() -> readNow(range), reader);
+        return CompletableFuture.supplyAsync(() -> readNow(range, false), reader);
     }
 
-    private Chunk readNow(Range range) {
+    @Override
+    public CompletionStage<Chunk> readLocal(Range range) {
+        return CompletableFuture.supplyAsync(() -> readNow(range, true), reader);
+    }
+
+    private Chunk readNow(Range range, boolean onlyLocal) {
         if (!(partitions.replica(range.topic(), range.partition()).orElse(null) instanceof Replica replica)
                 || !replica.topicId().equals(range.topicId())
                 || !replica.readable()) {
@@ -38,14 +43,11 @@ record LocalDonor(Partitions partitions, Executor reader) implements RepairCalls
             return Chunk.NONE;
         }
         try {
-            ByteBuffer batches = read(view, range);
+            long start = onlyLocal ? view.localStartOffset() : view.startOffset();
+            ByteBuffer batches = range.from() < start ? ByteBuffer.allocate(0) : read(view, range);
             requireSettled(replica, range);
             return new Chunk(
-                    view.startOffset(),
-                    batches,
-                    view.endOffset(),
-                    replica.watermarks(view).high(),
-                    view.removals());
+                    start, batches, view.endOffset(), replica.watermarks(view).high(), view.removals());
         } catch (IOException | StorageFault | StaleViewException | NotLocalException e) {
             throw new Refused(Errors.KAFKA_STORAGE_ERROR.code(), e.getMessage());
         }
@@ -53,9 +55,7 @@ record LocalDonor(Partitions partitions, Executor reader) implements RepairCalls
 
     private static ByteBuffer read(LogView view, Range range) throws IOException {
         LogReader.Result result = new LogReader(view, Check.FOR_REPAIR, CHUNK_BYTES).read(range.from(), range.to());
-        if (result instanceof LogReader.Deleted) {
-            return ByteBuffer.allocate(0);
-        }
+
         try (LogReader.Chunk chunk = result.orThrow()) {
             return chunk.bytes();
         }

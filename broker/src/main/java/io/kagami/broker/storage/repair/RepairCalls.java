@@ -11,4 +11,7 @@ interface RepairCalls {
 
     /** Fails with FENCED_LEADER_EPOCH during an election or a truncation, and with another error if the replica cannot be read. */
     CompletionStage<Chunk> read(Range range);
+
+    /** As {@link #read}, for a repair of the bucket: the replica starts at its local start offset. */
+    CompletionStage<Chunk> readLocal(Range range);
 }

@@ -150,7 +150,9 @@ public final class RepairLoop implements Repairs, AutoCloseable {
     private List<Donor> otherCopies(String topic, PartitionId id) throws Donor.Unavailable {
         if (partitions.replica(topic, id.partition()).orElse(null) instanceof Replica replica
                 && replica.id().equals(id)) {
-            return new Donors(cluster, calls, sources, states, Optional.empty()).of(replica);
+            return new Donors(cluster, calls, sources, states, Optional.empty())
+                    .onlyLocal()
+                    .of(replica);
         }
         throw new Donor.Unavailable("this node no longer has the replica");
     }

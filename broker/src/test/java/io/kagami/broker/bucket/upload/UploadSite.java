@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.kagami.broker.bucket.format.BucketReader;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.MemoryStore;
+import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.bucket.upload.UploadCalls.Uploaded;
 import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.BucketState;
@@ -44,6 +45,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 
 /** One uploader with small objects. The test is its coordinator, its metadata and its wall clock. */
@@ -64,6 +66,7 @@ final class UploadSite implements AutoCloseable {
     volatile PutHook onPut = bytes -> {};
     volatile Consumer<String> afterPut = key -> {};
     long timeoutMs = 20_000;
+    String prefix = "c";
     private final LogDirectory directory;
     private final List<BackupSource> logs = new CopyOnWriteArrayList<>();
     private final Map<PartitionId, BucketHead> heads = new HashMap<>();
@@ -87,6 +90,12 @@ final class UploadSite implements AutoCloseable {
             public ByteBuffer get(String key) throws BucketException {
                 requests.incrementAndGet();
                 return stored.get(key);
+            }
+
+            @Override
+            public void list(String directory, String afterKey, Predicate<ObjectStore.Entry> visitor)
+                    throws BucketException {
+                stored.list(directory, afterKey, visitor);
             }
         };
         uploader = new Uploader(
@@ -126,10 +135,17 @@ final class UploadSite implements AutoCloseable {
         log.beginTerm();
     }
 
+    void offload(TestLog log, long offset) {
+        heads.put(log.id(), head(log).withOffloadedEnd(offset).withRevision(++index));
+        log.log.reconfigure(OPTIONS.with(new LogOptions.Compaction(false, 0, 0, Long.MAX_VALUE, 0)));
+        log.log.evictBelow(offset);
+        log.beginTerm();
+    }
+
     void markStarts() {
         var progress = new BucketState.Progress(++index, 1, BucketState.Outcome.RUNNING, 0, List.of(), 0, -1);
         state = new BucketState(
-                new BucketState.Target("file:/b", "c", 0, List.of()),
+                new BucketState.Target("file:/b", prefix, 0, List.of()),
                 progress,
                 floor,
                 heads,
@@ -194,7 +210,7 @@ final class UploadSite implements AutoCloseable {
             }
         }
         stored.objects.keySet().removeIf(path -> ObjectKey.parse(path)
-                .filter(key -> key.round() < floor && !live.contains(key))
+                .filter(key -> key.prefix().equals(prefix) && key.round() < floor && !live.contains(key))
                 .isPresent());
     }
 

@@ -18,6 +18,7 @@ public final class Draft {
     private final List<ChunkRun> runs = new ArrayList<>();
     private final List<List<ChunkRef>> additions = new ArrayList<>();
     private OffsetRanges replaced = OffsetRanges.NONE;
+    private OffsetRanges copied = OffsetRanges.NONE;
     private long generation;
     private long startOffset;
     private long chunkedEnd;
@@ -86,8 +87,18 @@ public final class Draft {
     /** All chunks so far were read from the log since it had this state. */
     void onRenewed(LogState log) {
         generation = round;
-        removedEnd = log.removedEnd();
+        removedEnd = Math.max(log.removedEnd(), log.localStartOffset() > log.startOffset() ? removedEnd : 0);
         surplus = new BucketHead.Surplus(log.compactedTo(), 0);
+    }
+
+    /** All chunks so far are from a {@link ReplacementPlan}. From the local start on, they are mere copies, which may differ from the log. */
+    void onCopied(long localStartOffset) {
+        copied = replaced;
+        replaced = replaced.within(0, localStartOffset);
+    }
+
+    OffsetRanges rewritten() {
+        return replaced.plus(copied);
     }
 
     List<ChunkRun> runs() {

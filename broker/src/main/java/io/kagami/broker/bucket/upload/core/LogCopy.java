@@ -15,6 +15,8 @@ import java.util.Optional;
  *
  * <p>A copy that has a record but lacks its tombstone or transaction marker would revive the record. Therefore only a renewal reads or replaces
  * offsets that may have lost those, and it reads them all under one revision of the log's removals.
+ *
+ * <p>Below its local start offset, the log consists of the copy, so none of these goes there. That part has a {@link ReplacementPlan}.
  */
 public final class LogCopy {
     /** How long the copy keeps records that compaction has removed from the log. */
@@ -33,6 +35,7 @@ public final class LogCopy {
     private record Proposal(BucketHead head, Draft draft) {}
 
     private final List<ChunkRun> patches = new ArrayList<>();
+    private final ReplacementPlan replacements = new ReplacementPlan();
     private BucketHead committed;
     /** The part of the committed head that the log still has. */
     private BucketHead base;
@@ -78,6 +81,7 @@ public final class LogCopy {
             base = head;
             damaged = damaged.minus(proposal.draft.replaced());
             patches.removeAll(proposal.draft.runs());
+            replacements.onCommitted(proposal.draft.rewritten());
             if (renewal != null && proposal.draft.runs().contains(renewal.run)) {
                 renewal = null;
                 patches.clear();
@@ -102,9 +106,13 @@ public final class LogCopy {
         damaged = damaged.plus(equal ? OffsetRanges.NONE : OffsetRanges.of(from, to));
     }
 
-    /** The offsets that the log may have, and for which the copy has no good object. */
+    /** The offsets that a replica may have, and for which the copy has no good object. */
     public OffsetRanges lost() {
-        return lacking.plus(damaged);
+        return lacking.plus(damaged).plus(replacements.unreadable());
+    }
+
+    public ReplacementPlan replacements() {
+        return replacements;
     }
 
     /** How far the next head would be offloaded. */
@@ -135,7 +143,7 @@ public final class LogCopy {
     }
 
     /** @param floor chunks of a lower round may have been collected */
-    public void plan(LogState state, long floor, long nowMs) {
+    public void plan(LogState state, String prefix, long floor, long nowMs) {
         log = state;
         base = base.from(log.startOffset());
         BucketHead.Surplus surplus = base.facts().surplus();
@@ -148,15 +156,17 @@ public final class LogCopy {
             extension = extensionFrom(0);
         }
         extension.skipTo(base.chunkedEnd());
-        damaged = damaged.within(base.startOffset(), base.endOffset());
+        damaged = replacements.plan(base, log.localStartOffset(), damaged, prefix, floor);
         lacking = damaged.plus(base.facts().lost().minus(log.damage()))
-                .plus(OffsetRanges.of(log.startOffset(), base.startOffset()));
+                .plus(OffsetRanges.of(log.startOffset(), base.startOffset()))
+                .within(log.localStartOffset(), Long.MAX_VALUE);
         // Chunks leave no gap, so a patch in the tail begins where they end.
         OffsetRanges due = lacking.plus(OffsetRanges.of(base.chunkedEnd(), lacking.end()));
         planRenewal(due, floor, nowMs);
         patches.removeIf(patch -> renewalRequired || !continues(patch, floor));
         for (ChunkRun patch : patches) {
             due = due.minus(OffsetRanges.of(patch.startOffset(), patch.endOffset()));
+            replacements.onPatched(patch.startOffset(), patch.storedEnd());
         }
         if (!renewalRequired) {
             due.ranges().forEach(range -> patches.add(new ChunkRun(range.from(), range.to(), ChunkRun.NO_REVISION)));
@@ -165,20 +175,23 @@ public final class LogCopy {
 
     private boolean continues(ChunkRun run, long floor) {
         run.skipTo(log.startOffset());
-        return run.startOffset() < run.endOffset() && run.oldestRound() >= floor;
+        return run.startOffset() < run.endOffset()
+                && run.oldestRound() >= floor
+                && (run.isDone() || run.storedEnd() >= log.localStartOffset());
     }
 
     private void planRenewal(OffsetRanges due, long floor, long nowMs) {
         boolean passed = log.removedEnd() > extension.storedEnd() || extension.startOffset() > base.chunkedEnd();
         renewalRequired = passed || Math.max(log.removedEnd(), base.facts().removedEnd()) > due.first();
-        boolean allowed = renewalRequired || !onlyInCopy(base, log.damage()).any();
+        boolean allowed = renewalRequired
+                || !(base.isOffloaded() || onlyInCopy(base, log.damage()).any());
         if (renewal != null && !(allowed && continues(renewal.run, floor) && isCurrent(renewal, passed))) {
             renewal = null;
         }
         if (renewal == null && (renewalRequired || (allowed && isBloated(nowMs)))) {
             renewal = new Renewal(
                     new ChunkRun(
-                            log.startOffset(),
+                            log.localStartOffset(),
                             log.highWatermark(),
                             log.removals().revision()),
                     log);
@@ -191,7 +204,8 @@ public final class LogCopy {
     /** Whether the renewal can still be finished, and be continued by the extension. */
     private boolean isCurrent(Renewal begun, boolean passed) {
         ChunkRun run = begun.run;
-        return (run.revision() == log.removals().revision() || log.removedEnd() <= run.storedEnd() || run.isDone())
+        return run.startOffset() <= log.localStartOffset()
+                && (run.revision() == log.removals().revision() || log.removedEnd() <= run.storedEnd() || run.isDone())
                 && (!passed || Math.max(log.removedEnd(), extension.startOffset()) <= run.endOffset());
     }
 
@@ -282,7 +296,7 @@ public final class LogCopy {
 
     /** The lowest round of the chunks that may still be proposed, or Long.MAX_VALUE. */
     public long oldestRound() {
-        long oldest = Long.MAX_VALUE;
+        long oldest = replacements.oldestRound();
         for (ChunkRun run : runs()) {
             oldest = Math.min(oldest, run.oldestRound());
         }
@@ -297,14 +311,17 @@ public final class LogCopy {
                 && !damaged.any()
                 && renewal == null
                 && patches.isEmpty()
+                && replacements.runs().isEmpty()
                 && !extension.hasChunks();
     }
 
     /** The head with all stored chunks that fit. */
     public Draft draft(long markedEnd, long round, long nowMs) {
         Draft draft = new Draft(base, round, nowMs);
-        if (renewal != null && renewal.run.isDone() && renewal.run.startOffset() == log.startOffset()) {
-            draft.add(renewal.run, log.startOffset(), markedEnd);
+        replacements.runs().forEach(run -> draft.add(run, base.startOffset(), base.chunkedEnd()));
+        draft.onCopied(log.localStartOffset());
+        if (renewal != null && renewal.run.isDone() && renewal.run.startOffset() <= log.localStartOffset()) {
+            draft.add(renewal.run, renewal.run.startOffset(), markedEnd);
             draft.onRenewed(renewal.log);
         } else {
             for (ChunkRun patch : patches) {
@@ -319,9 +336,9 @@ public final class LogCopy {
         return draft;
     }
 
-    /** Whether the draft has all of the log below its end. */
+    /** Whether the draft has all of the local log below its end. */
     public boolean isWhole(Draft draft) {
-        return !lacking.plus(damaged.within(base.startOffset(), base.endOffset()))
+        return !lacking.plus(damaged.within(Math.max(base.startOffset(), log.localStartOffset()), base.endOffset()))
                 .minus(draft.replaced())
                 .any();
     }

@@ -15,6 +15,7 @@ import io.kagami.log.StartDigest;
  */
 public record LogState(
         long startOffset,
+        long localStartOffset,
         long highWatermark,
         long sizeInBytes,
         int startDigest,
@@ -29,6 +30,7 @@ public record LogState(
                 .orElse(-1);
         return new LogState(
                 view.startOffset(),
+                view.localStartOffset(),
                 highWatermark,
                 view.sizeInBytes(),
                 digest,
