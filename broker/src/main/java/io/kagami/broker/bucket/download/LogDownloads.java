@@ -9,6 +9,7 @@ import io.kagami.broker.network.check.NodeFinding;
 import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.broker.partition.Downloadable;
 import io.kagami.broker.partition.PartitionTable;
+import io.kagami.broker.partition.core.OffloadRoom;
 import io.kagami.log.NotLocalException;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.disk.DiskSpace;
@@ -42,9 +43,6 @@ public final class LogDownloads implements AutoCloseable {
     private static final long POLL_MS = 1_000;
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long STEP_BYTES = 256 << 20;
-
-    /** Downloads leave this fraction of the space for logs free, because new records matter more. */
-    private static final int HEADROOM_DIVISOR = 5;
 
     /** @param reason empty for a lack of space */
     private record Obstacle(Optional<String> reason, long retryNanos) {}
@@ -101,12 +99,7 @@ public final class LogDownloads implements AutoCloseable {
         try {
             for (boolean progress = true; progress; ) {
                 progress = false;
-                long usedBytes = partitions.upkeep().downloadables().stream()
-                        .filter(replica -> replica.log().space() == disk)
-                        .mapToLong(replica -> replica.log().view().localSizeInBytes())
-                        .sum();
-                long headroom = Math.max(
-                        disk.usage().floorBytes(), usedBytes / HEADROOM_DIVISOR + disk.room() / HEADROOM_DIVISOR);
+                long headroom = headroom(disk);
                 for (Downloadable replica : due()) {
                     if (replica.log().space() == disk && mayTry(replica)) {
                         progress |= step(replica, disk, headroom);
@@ -116,6 +109,13 @@ public final class LogDownloads implements AutoCloseable {
         } finally {
             busy.remove(disk);
         }
+    }
+
+    /** New records matter more than a download. With less than two margins, it would also crowd out the offloading logs. */
+    private long headroom(DiskSpace disk) {
+        DiskSpace.Usage usage = disk.usage();
+        boolean shared = partitions.upkeep().evictables().stream().anyMatch(log -> log.space() == disk);
+        return (shared ? 2 : 1) * OffloadRoom.marginOf(usage.capacityBytes(), usage.floorBytes());
     }
 
     private boolean step(Downloadable replica, DiskSpace disk, long headroom) {

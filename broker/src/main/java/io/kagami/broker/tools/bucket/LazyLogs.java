@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -29,7 +30,7 @@ import java.util.stream.Collectors;
  */
 final class LazyLogs {
     /** The smallest logs are downloaded up to this sum, which takes about a second. A small cluster then needs neither the bucket nor a pin. */
-    private static final long SMALL_LOGS_BYTES = 64 << 20;
+    private static final int SMALL_LOGS_BYTES = 64 << 20;
 
     private static final int CHUNKS_PER_LISTING = 10_000;
 
@@ -45,8 +46,12 @@ final class LazyLogs {
         this.download = download;
     }
 
-    /** Returns what stays of each log that is not downloaded whole. */
-    Map<PartitionId, LogPrefix> choose(List<PartitionId> partitions) throws IOException {
+    /**
+     * Returns what stays of each log that is not downloaded whole.
+     *
+     * @param onLoss gets the large logs that lack an object
+     */
+    Map<PartitionId, LogPrefix> choose(List<PartitionId> partitions, Consumer<PartitionId> onLoss) throws IOException {
         Map<PartitionId, BucketReader.Layout> layouts = download.map(
                 large(partitions),
                 id -> reader.layout(id, point.head(id), 0, point.head(id).chunkedEnd()));
@@ -54,6 +59,12 @@ final class LazyLogs {
                 .flatMap(layout -> layout.runs().stream())
                 .map(ChunkRef::object)
                 .toList());
+        layouts.forEach((id, layout) -> {
+            if (!layout.losses().isEmpty()
+                    || layout.runs().stream().map(ChunkRef::object).anyMatch(lost::contains)) {
+                onLoss.accept(id);
+            }
+        });
         Map<PartitionId, LogPrefix> prefixes = new TreeMap<>();
         download.map(layouts.keySet(), id -> prefix(id, layouts.get(id).runs(), lost))
                 .forEach((id, prefix) -> prefix.ifPresent(present -> prefixes.put(id, present)));
@@ -62,14 +73,14 @@ final class LazyLogs {
 
     private List<PartitionId> large(List<PartitionId> partitions) {
         List<PartitionId> large = new ArrayList<>();
-        long smallBytes = 0;
+        int roomBytes = SMALL_LOGS_BYTES;
         for (PartitionId id : partitions.stream()
                 .sorted(Comparator.comparingLong(this::sizeOf))
                 .toList()) {
-            if (point.head(id).isOffloaded() || smallBytes + sizeOf(id) > SMALL_LOGS_BYTES) {
+            if (point.head(id).isOffloaded() || sizeOf(id) > roomBytes) {
                 large.add(id);
             } else {
-                smallBytes += sizeOf(id);
+                roomBytes -= (int) sizeOf(id);
             }
         }
         return large;

@@ -24,12 +24,14 @@ import io.kagami.log.LogOptions;
 import io.kagami.log.LogPrefix;
 import io.kagami.log.OffsetTable;
 import io.kagami.log.PartitionLog;
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.ports.FailoverStore;
 import io.kagami.protocol.platform.Platform;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -82,11 +84,19 @@ final class LogRecovery implements AutoCloseable {
         List<PartitionId> all = topics.stream()
                 .flatMap(topic -> partitionsOf(topic.name()).stream())
                 .toList();
+        List<PartitionId> lacking = new ArrayList<>();
         inBucket = new LazyLogs(session.store(), point, download)
-                .choose(all.stream()
-                        .filter(id ->
-                                lazily && !OwnTopics.contains(nameOf(state, id).topic()))
-                        .toList());
+                .choose(
+                        all.stream()
+                                .filter(id -> lazily
+                                        && !OwnTopics.contains(nameOf(state, id).topic()))
+                                .toList(),
+                        lacking::add);
+        if (!lacking.isEmpty()) {
+            session.err()
+                    .println("Warning: these logs lack objects, so they are downloaded from their first gap on: "
+                            + Texts.named(lacking, id -> nameOf(state, id).toString()));
+        }
         sizes = download.plan(
                 all, id -> inBucket.containsKey(id) ? inBucket.get(id).range().endOffset() : 0);
         return totalBytes();

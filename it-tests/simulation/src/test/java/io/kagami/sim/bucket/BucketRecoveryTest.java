@@ -26,6 +26,7 @@ import io.kagami.sim.mirror.Applications;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.mirror.TargetWorld;
+import io.kagami.sim.runtime.Threshold;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.source.TransactionalId;
 import io.kagami.sim.source.Transactions;
@@ -49,6 +50,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What applications get from a recovered node. The group bank reads orders, and writes debits and credits in transactions. */
@@ -63,9 +65,16 @@ class BucketRecoveryTest {
     private long consumed;
     private int copies;
 
+    /** Whether all batches are in chunks, which a recovery leaves in the bucket. */
+    private boolean lazily;
+
     private void simulate(int nodes, Runnable scenario) {
         World.run(Long.getLong("seed", 1), started -> {
             world = started;
+            if (lazily) {
+                world.scheduler().hooks().lower(Threshold.OBJECT_BYTES_MAX, 128);
+                world.scheduler().hooks().lower(Threshold.SMALL_LOGS_BYTES, 1);
+            }
             bucket = new SimBucket(world);
             mirror = new MirrorWorld(world, nodes, settings);
             mirror.source.holes = 0;
@@ -138,14 +147,16 @@ class BucketRecoveryTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"orders,debits,credits", "orders,debits"})
-    void someTopicsFailOverToTheCutWithTheSuggestedCommand(String topics) {
+    @CsvSource({"'orders,debits,credits',false", "'orders,debits',false", "'orders,debits,credits',true"})
+    void someTopicsFailOverToTheCutWithTheSuggestedCommand(String topics, boolean lazy) {
+        lazily = lazy;
         simulate(1, () -> {
             tear();
             Recovered copy = newNode();
             Operator.CliResult result = copy.recover(lastPoint(), "--topics", topics);
             assertThat(result.exitCode()).as(result.err()).isZero();
             copy.start();
+            assertThat(copy.node.cluster().image().bucket().hasOffloaded()).isEqualTo(lazy);
             String command = "mirrors failover m --topics all --consistent";
             assertThat(result.out()).contains(command + " --bootstrap-server " + copy.node.address(Node.PORT));
             mirror.operator.via(copy.node, () -> {
@@ -249,8 +260,10 @@ class BucketRecoveryTest {
         });
     }
 
-    @Test
-    void aCrashLeavesNoHalfClusterAndARepeatFinishes() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCrashLeavesNoHalfClusterAndARepeatFinishes(boolean lazy) {
+        lazily = lazy;
         simulate(1, () -> {
             PointKey point = lastPoint();
             int crashes = 0;
@@ -270,7 +283,7 @@ class BucketRecoveryTest {
                 }
                 copy.start();
                 assertThat(count(copy, "debits")).isEqualTo(11);
-                assertThat(bucket.keys()).noneMatch(SimBucket::isPin);
+                assertThat(bucket.keys()).filteredOn(SimBucket::isPin).hasSize(lazy ? crashes + 1 : 0);
                 copy.node.kill();
             }
             assertThat(crashes).isGreaterThan(4);

@@ -6,6 +6,7 @@ public enum Threshold {
     BACKLOG_BYTES_MIN("broker/partition/SpaceGate", "appendMirrored"),
     ARENA_BYTES("log/disk/AlignedBuffers", "grow"),
     DOWNLOAD_BYTES_MAX("broker/mirror/retain/OffloadedRanges", "downloadBytesMax"),
+    SMALL_LOGS_BYTES("broker/tools/bucket/LazyLogs", "large"),
     OBJECT_BYTES_MAX("broker/bucket/upload/Uploader$Limits", "of");
 
     final String type;
