@@ -147,7 +147,7 @@ final class PrefixRebuild {
                     .remover()
                     .restartAfter(
                             new LogPrefix(whole.within(start, end), stored.producers()),
-                            head.facts().removedEnd());
+                            Math.max(head.facts().removedEnd(), head.facts().compactedTo()));
             partition.remover().followStart(head.startOffset(), head.facts().startDigest());
             LOG.info(
                     "{} continues after its offloaded offsets {} to {}; its log ended at {}",

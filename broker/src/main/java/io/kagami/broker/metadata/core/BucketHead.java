@@ -102,7 +102,7 @@ public record BucketHead(
 
     /** Whether an upload may put this head in the other's place. It can lose offloaded offsets only by a higher start offset. */
     boolean keepsOffloaded(BucketHead previous) {
-        return chunkedEnd() >= previous.offloadedEnd && (!isOffloaded() || offloadedEnd >= previous.offloadedEnd);
+        return Math.max(startOffset, offloadedEnd) >= previous.offloadedEnd;
     }
 
     public BucketHead withOffloadedEnd(long offset) {

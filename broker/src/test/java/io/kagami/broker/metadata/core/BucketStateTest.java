@@ -145,6 +145,7 @@ class BucketStateTest {
         BucketHead head = bucket().head(PARTITION);
 
         assertThat(commit(head.withOffloadedEnd(4))).isFalse();
+        assertThat(commit(head.withOffloadedEnd(0))).isFalse();
         assertThat(commit(head.withOffloadedEnd(0).upTo(LastBatch.UNKNOWN, 9))).isFalse();
         assertThat(commit(head.upTo(new LastBatch(2, 0, 0), 9))).isTrue();
         assertThat(bucket().head(PARTITION).endOffset()).isEqualTo(5);
