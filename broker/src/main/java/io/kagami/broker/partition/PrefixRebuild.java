@@ -9,6 +9,9 @@ import io.kagami.log.EvictedRange;
 import io.kagami.log.LogPrefix;
 import io.kagami.log.LogView;
 import io.kagami.log.NotLocalException;
+import io.kagami.log.RemoteLog;
+import io.kagami.log.core.ProducerSnapshot;
+import io.kagami.log.core.ProducerTable;
 import io.kagami.protocol.platform.Platform;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -129,7 +132,10 @@ final class PrefixRebuild {
             if (start >= end) {
                 return;
             }
-            LogPrefix stored = partitions.remoteLog(partition.id(), head).prefix(head.startOffset(), end);
+            RemoteLog bucket = partitions.remoteLog(partition.id(), head);
+            LogPrefix stored = bucket.endOffset(head.startOffset(), end) > head.startOffset()
+                    ? bucket.prefix(head.startOffset(), end)
+                    : new LogPrefix(EvictedRange.NONE, ProducerSnapshot.write(new ProducerTable()));
             EvictedRange range = stored.range();
             long last = range.endOffset() - 1;
             // Placeholders may have the wrong epoch.

@@ -60,6 +60,7 @@ class PrefixRebuildTest {
     private final PartitionLoops loops =
             new PartitionLoops(1, new DiskWatch(List.of(), System::nanoTime), (what, failure) -> fatal.set(failure));
 
+    private volatile long batchesEnd = 4;
     private LogDirectory logs;
     private PartitionTable table;
     private LocalPartition partition;
@@ -78,7 +79,7 @@ class PrefixRebuildTest {
                     if (!download.isDone()) {
                         throw NotLocalException.downloading(download);
                     }
-                    return PREFIX;
+                    return method.getName().equals("endOffset") ? batchesEnd : PREFIX;
                 }));
         cluster.changeIsr(2);
         apply(new BucketRecord.TargetSet(0, new BucketState.Target("file:/b", "c", 0, List.of())));
@@ -158,6 +159,16 @@ class PrefixRebuildTest {
         electWith();
         assertWaitsForDownload();
         assertLeads(1, 4, 4);
+    }
+
+    @Test
+    void offsetsWhoseBatchesWereCompactedAreNotReused() {
+        batchesEnd = 1;
+        electWith();
+        assertWaitsForDownload();
+        assertThat(table.get("t", 0).orElseThrow().view())
+                .returns(4L, LogView::endOffset)
+                .returns(0L, LogView::sizeInBytes);
     }
 
     @Test
