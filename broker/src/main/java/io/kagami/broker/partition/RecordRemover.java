@@ -243,7 +243,8 @@ public final class RecordRemover {
         long bound = bound(Reason.RETENTION);
         Extent extent = extentOf(Removal.below(log.retainedFrom(nowMs, bound), Reason.RETENTION));
         keepDigest(extent.endOffset());
-        if (log.view().evicted().isEmpty()) {
+        boolean evicted = !log.view().evicted().isEmpty();
+        if (!evicted) {
             log.retain(nowMs, bound);
         } else if (!extent.isEmpty()) {
             // A second plan could differ from that of the digest, because it depends on a cache.
@@ -252,7 +253,7 @@ public final class RecordRemover {
         if (!extent.isEmpty()) {
             partition.role().announceChange();
         }
-        report(Level.DEBUG, Reason.RETENTION, extent);
+        report(evicted ? Level.INFO : Level.DEBUG, Reason.RETENTION, extent);
     }
 
     private void keepDigest(long startOffset) {

@@ -109,6 +109,7 @@ final class SpaceGate {
         }
         DiskSpace space = log.space();
         long unreplicated = unreplicatedBytes.get();
+        // One large response must not take an offloading log from its margin to the floor.
         long shareBytes = (space.room() - unreplicated) / (1 + followers(replica)) / (offloads ? 2 : 1);
         int bytes = batches.remaining() <= shareBytes ? batches.remaining() : prefix(batches, shareBytes);
         if (bytes > shareBytes && unreplicated > 0) {
@@ -193,6 +194,9 @@ final class SpaceGate {
             boolean unread = replica.mode() == Partition.Mode.MIRRORED
                     && !role.lease().isHeld(replica.leaderEpoch(), Platform.nanoTime());
             response.applyTo(log, replica, bytes >= (unread ? UNCACHED_BYTES_MIN : BACKLOG_BYTES_MIN));
+            if (log.options().tiering().enabled()) {
+                uploads.onReplicated(replica, log, node.id());
+            }
         } finally {
             space.release(bytes);
         }

@@ -39,6 +39,8 @@ public final class S3Server implements AutoCloseable {
     private final URI endpoint;
     private final S3Client client;
     private AutoCloseable server;
+    /** Null unless it is SeaweedFS. */
+    private Process process;
 
     private S3Server(String name) throws IOException {
         dir = TestDirs.fresh(name).toAbsolutePath();
@@ -104,6 +106,7 @@ public final class S3Server implements AutoCloseable {
                 .redirectOutput(s3.dir.resolve("weed.log").toFile())
                 .start();
         Runtime.getRuntime().addShutdownHook(new Thread(weed::destroyForcibly));
+        s3.process = weed;
         s3.server = () -> weed.destroyForcibly().waitFor();
         // The gateway responds before the volume server has registered.
         Eventually.within(Duration.ofSeconds(60))
@@ -148,6 +151,15 @@ public final class S3Server implements AutoCloseable {
             command.add("-" + part + ".port.grpc=" + Ports.free());
         }
         return command;
+    }
+
+    /** SeaweedFS keeps its connections, but does not respond until {@link #resume}. */
+    public void pause() {
+        Cli.run("kill", List.of("-STOP", "" + process.pid())).ok();
+    }
+
+    public void resume() {
+        Cli.run("kill", List.of("-CONT", "" + process.pid())).ok();
     }
 
     /** The plain SDK. */

@@ -15,6 +15,7 @@ import io.kagami.broker.partition.Evictable;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.partition.Replica;
+import io.kagami.broker.partition.UploadGate;
 import io.kagami.broker.partition.core.OffloadRoom;
 import io.kagami.log.LogView;
 import io.kagami.log.disk.DiskSpace;
@@ -36,8 +37,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
@@ -68,7 +71,8 @@ public final class OffloadLoop implements AutoCloseable {
     private final Map<Integer, Timed<Report>> reports = new ConcurrentSkipListMap<>();
 
     private final Map<DiskSpace, List<Timed<Long>>> usable = new HashMap<>();
-    private Report own = Report.NONE;
+    private final AtomicBoolean passQueued = new AtomicBoolean();
+    private volatile Report own = Report.NONE;
     private volatile List<NodeFinding> findings = List.of();
 
     /** @param hurry gets a round whose successor should begin at once */
@@ -89,6 +93,7 @@ public final class OffloadLoop implements AutoCloseable {
         this.licences = new Licences(url);
         cluster.listen((before, after) -> licences.follow(after.bucket()));
         calls.serve(OffloadCalls.class, key -> this::onReport);
+        partitions.uploadGate().listen(this::reportSoon);
         loop.execute(this::tick);
     }
 
@@ -98,8 +103,14 @@ public final class OffloadLoop implements AutoCloseable {
 
     private CompletionStage<Void> onReport(int node, Report report) {
         reports.put(node, new Timed<>(report, nowMs()));
+        followReports();
         hurry.accept(report.hurriedRound());
         return CompletableFuture.completedFuture(null);
+    }
+
+    private synchronized void followReports() {
+        reports.values().removeIf(report -> nowMs() - report.atMs > REPORT_EXPIRY_MS);
+        partitions.uploadGate().delay(reported(Report::delayed).collect(Collectors.toSet()));
     }
 
     private <T> Stream<T> reported(Function<Report, List<T>> part) {
@@ -107,15 +118,33 @@ public final class OffloadLoop implements AutoCloseable {
     }
 
     private void tick() {
-        boolean urgent = false;
-        try {
-            reports.values().removeIf(report -> nowMs() - report.atMs > REPORT_EXPIRY_MS);
-            urgent = new Pass().run();
-        } catch (RuntimeException e) {
-            LOG.error("Evicting offloaded segments has failed, and is repeated", e);
-        }
+        long delayMs = pass() ? URGENT_TICK_MS : TICK_MS;
         if (!loop.isShutdown()) {
-            loop.schedule(this::tick, urgent ? URGENT_TICK_MS : TICK_MS, TimeUnit.MILLISECONDS);
+            loop.schedule(this::tick, delayMs, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    /** A fast source could use up the margin before the next tick. */
+    private void reportSoon(PartitionId partition) {
+        if (!own.delayed().contains(partition) && passQueued.compareAndSet(false, true)) {
+            try {
+                loop.execute(this::pass);
+            } catch (RejectedExecutionException e) {
+                LOG.debug("The leader of {} is not delayed, because this node is shutting down", partition);
+            }
+        }
+    }
+
+    private boolean pass() {
+        passQueued.set(false);
+        try {
+            followReports();
+            return new Pass().run();
+        } catch (RuntimeException e) {
+            (loop.isShutdown() ? LOG.atDebug() : LOG.atError())
+                    .setCause(e)
+                    .log("Evicting offloaded segments has failed, and is repeated");
+            return false;
         }
     }
 
@@ -172,8 +201,7 @@ public final class OffloadLoop implements AutoCloseable {
             partitions.upkeep().evictables().stream()
                     .collect(Collectors.groupingBy(Evictable::space, LinkedHashMap::new, Collectors.toList()))
                     .forEach(this::visit);
-            Set<PartitionId> elsewhere = reported(Report::delayed).collect(Collectors.toSet());
-            partitions.uploadGate().update(rooms, elsewhere);
+            partitions.uploadGate().rooms(rooms);
             findings = Stream.concat(
                             finding(StatusCode.OFFLOAD_BEHIND, delayed),
                             finding(StatusCode.OFFLOADED_BEYOND_CUT, beyondCut))
@@ -186,7 +214,7 @@ public final class OffloadLoop implements AutoCloseable {
                     : uploader.offload(due, needed).join();
             send(new Report(
                     urgent, delayed.stream().map(Replica::id).toList(), offloads.lost(), offloads.hurriedRound()));
-            return lacksRoom || !needed.isEmpty() || !elsewhere.isEmpty();
+            return lacksRoom || !needed.isEmpty();
         }
 
         private void visit(DiskSpace space, List<Evictable> logs) {
@@ -203,14 +231,14 @@ public final class OffloadLoop implements AutoCloseable {
             rooms.put(space, room);
             long usableBytes = usableBytes(space, localBytes);
             if (usage.roomBytes() < 2 * room.marginBytes()) {
+
                 lacksRoom = true;
                 EvictionPlan.makeRoom(plans.values(), room, usableBytes);
             }
             plans.forEach((log, plan) -> {
                 apply(log, plan, room);
                 Replica replica = log.replica();
-                if (replica.mode() == Partition.Mode.MIRRORED
-                        && replica.role().image().isr().contains(cluster.nodeId())
+                if (UploadGate.delaysLeader(replica, cluster.nodeId())
                         && room.delays(replica.view().localSizeInBytes(), usage.roomBytes())) {
                     delayed.add(replica);
                 }
@@ -236,12 +264,11 @@ public final class OffloadLoop implements AutoCloseable {
             if (cut.isOfStoredCut() && !view.evicted().isEmpty() && cut.compactionOffset() < localStart) {
                 beyondCut.add(log.replica());
             }
-            return new EvictionPlan(
-                    view.facts(),
-                    log.tiering(),
-                    Math.min(licensedEnd(log), lostFrom),
-                    licences.isFailing() ? 0 : Math.min(betterFrom, cut.compactionOffset() - 1),
-                    clock.millis());
+            long licensed = Math.min(licensedEnd(log), lostFrom);
+            long preferred = Math.min(licensed, Math.min(betterFrom, cut.compactionOffset() - 1));
+            return licences.isFailing()
+                    ? new EvictionPlan(view.facts(), log.tiering(), preferred, 0, clock.millis())
+                    : new EvictionPlan(view.facts(), log.tiering(), licensed, preferred, clock.millis());
         }
 
         private void apply(Evictable log, EvictionPlan plan, OffloadRoom room) {
