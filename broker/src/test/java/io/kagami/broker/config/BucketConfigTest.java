@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.BrokerConfigReader;
 import io.kagami.broker.ConfigFault;
+import io.kagami.log.LogOptions.Tiering;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -18,6 +19,26 @@ class BucketConfigTest {
     void withoutAUrlThereIsNoBucket() {
         assertThat(BucketConfig.of(load())).isEmpty();
         assertThat(load("bucket.credentials=chain").warnings()).anyMatch(warning -> warning.contains("bucket.url"));
+    }
+
+    @Test
+    void tieredStorageNeedsABucket() {
+        assertThatThrownBy(() -> load("remote.log.storage.system.enable=true")).isInstanceOf(ConfigFault.class);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "local.retention.ms, -2, ON, 900, -1",
+        "local.retention.bytes, 5, ON, 900, 5",
+        "local.retention.ms, 7, ON, 7, -1",
+        "remote.log.copy.disable, true, READ_ONLY, -1, -1",
+        "cleanup.policy, 'delete,compact', OFF, -1, -1"
+    })
+    void aTopicsConfigsDecideItsTiering(String key, String value, Tiering.Mode mode, long localMs, long localBytes) {
+        assertThat(TopicConfigs.logOptions(
+                                Map.of("remote.storage.enable", " TRUE", key, value), Map.of("retention.ms", "900"))
+                        .tiering())
+                .isEqualTo(new Tiering(mode, localMs, localBytes));
     }
 
     @ParameterizedTest
