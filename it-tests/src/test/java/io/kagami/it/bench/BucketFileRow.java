@@ -41,7 +41,7 @@ record BucketFileRow() implements Row {
                             .measure(kafka.process(1).pid());
                 }
             }
-            Map<String, String> settings = History.settings(Map.of("bucket.url", "file:" + bucket), mebibytes);
+            Map<String, String> settings = History.settings(Map.of("bucket.url", "file:" + bucket));
             try (KagamiServer server = KagamiServer.start(system, dir, lab.options(), NAME + "-" + run, settings)) {
                 return History.offloaded(server.port(), mebibytes, lab.options())
                         .measure(server.pid());

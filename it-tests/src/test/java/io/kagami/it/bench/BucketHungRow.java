@@ -46,7 +46,7 @@ record BucketHungRow() implements Row {
         double[] beside = new double[PHASES];
         try (S3Server s3 = S3Server.seaweedFs(NAME);
                 SlowEndpoint slow = new SlowEndpoint(s3.newBucket("kagami").get("bucket.endpoint"))) {
-            Map<String, String> settings = History.settings(s3.settings("kagami"), mebibytes);
+            Map<String, String> settings = History.settings(s3.settings("kagami"));
             settings.put("bucket.endpoint", slow.endpoint());
             try (KagamiServer server =
                     KagamiServer.start(system, lab.dir("kagami"), options, NAME + "-" + run, settings)) {

@@ -35,7 +35,7 @@ record BucketReadRow(int delayMs) implements Row {
         int mebibytes = lab.options().sizeMiB() / 2;
         try (S3Server s3 = S3Server.seaweedFs(name());
                 SlowEndpoint slow = new SlowEndpoint(s3.newBucket(BUCKET).get(ENDPOINT))) {
-            Map<String, String> settings = History.settings(s3.settings(BUCKET), mebibytes);
+            Map<String, String> settings = History.settings(s3.settings(BUCKET));
             if (delayMs > 0) {
                 settings.put(ENDPOINT, slow.endpoint());
             }

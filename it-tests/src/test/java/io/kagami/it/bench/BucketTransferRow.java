@@ -129,7 +129,7 @@ record BucketTransferRow() implements Row {
     private static void recover(KagamiServer server, Rates rates) throws IOException {
         double cpu = ProcessUse.endedChildrenCpuSeconds();
         long began = System.nanoTime();
-        double peakMiB = server.recover();
+        double peakMiB = server.recover("--download");
         Machine.flushSeconds();
         rates.add("recovery", began, ProcessUse.endedChildrenCpuSeconds() - cpu);
         rates.figures.put("recovery peak RSS MiB", peakMiB);

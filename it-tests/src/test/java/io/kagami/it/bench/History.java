@@ -23,13 +23,11 @@ record History(int port, long endOffset) {
     private static final int SEGMENTS = 16;
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-    /** Kagami's cache takes half of the records, so a pass from the beginning finds none of them there. */
-    static Map<String, String> settings(Map<String, String> bucket, int mebibytes) {
+    static Map<String, String> settings(Map<String, String> bucket) {
         Map<String, String> settings = new HashMap<>(bucket);
         settings.put("remote.log.storage.system.enable", "true");
         settings.put("log.retention.check.interval.ms", "1000");
         settings.put("bucket.interval.ms", "3000");
-        settings.put("bucket.cache.bytes", Long.toString((long) mebibytes << 19));
         return settings;
     }
 

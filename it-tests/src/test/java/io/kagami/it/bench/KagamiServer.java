@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Kagami as a user runs it: its distribution's launcher, in a process of its own, with the launcher's heap. */
 final class KagamiServer implements AutoCloseable {
@@ -103,8 +104,10 @@ final class KagamiServer implements AutoCloseable {
     }
 
     /** Fills the empty directory of the stopped node from its bucket. Returns the command's peak RSS in MiB. */
-    double recover() throws IOException {
-        try (Child command = launch(label + "-recover", "bucket", "recover")) {
+    double recover(String... flags) throws IOException {
+        String[] arguments =
+                Stream.concat(Stream.of("bucket", "recover"), Stream.of(flags)).toArray(String[]::new);
+        try (Child command = launch(label + "-recover", arguments)) {
             return command.awaitSuccess(Duration.ofMinutes(10));
         }
     }

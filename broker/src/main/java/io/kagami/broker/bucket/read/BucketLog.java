@@ -14,6 +14,7 @@ import io.kagami.log.RemoteLog;
 import io.kagami.log.clean.core.SegmentFacts;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -30,7 +31,10 @@ final class BucketLog implements RemoteLog {
     /** The extents to read ahead of a new reader, and of one that has reached them. */
     private static final int FIRST_WINDOW = 2;
 
-    private static final int WINDOW = 8;
+    private static final int WINDOW = 16;
+
+    /** Four full ones, and the rest. */
+    private static final int CHUNK_EXTENTS = 5;
 
     private interface Search<T> {
         T run(ChunkSearch chunks) throws BucketException;
@@ -85,12 +89,13 @@ final class BucketLog implements RemoteLog {
         Piece piece = range.piece;
         ExtentCache.Entry entry = reads.extents.lease(ExtentCache.Key.of(piece));
         if (entry == null) {
-            throw reads.downloads.demand(new ExtentJob(piece, false));
+            throw reads.downloads.demand(new ExtentDownload(reads, partition, piece, false, List.of()));
         }
         try {
             boolean isProbe = bytesMax <= 1;
-            if (!isProbe) {
-                readAhead(head, piece.endOffset(), upperOffset, entry.isReadAhead ? WINDOW : FIRST_WINDOW);
+            if (!isProbe && !entry.hasFullWindow) {
+                entry.hasFullWindow =
+                        readAhead(head, piece.endOffset(), upperOffset, entry.isReadAhead ? WINDOW : FIRST_WINDOW);
             }
             Optional<Slice> found = entry.extent.read(range.from, range.to, range.timestampMs, upperOffset, bytesMax);
             long reached = found.filter(slice -> slice.endOffset() < Math.min(range.to, upperOffset))
@@ -101,32 +106,39 @@ final class BucketLog implements RemoteLog {
             return found;
         } catch (IOException e) {
             reads.extents.onUnreadable(entry, e);
-            throw reads.downloads.demand(new ExtentJob(piece, false));
+            throw reads.downloads.demand(new ExtentDownload(reads, partition, piece, false, List.of()));
         } finally {
             entry.extent.release();
         }
     }
 
-    /** It looks twice as far for directories, so that they arrive before their extents are due. */
-    private void readAhead(BucketHead head, long from, long to, int window) {
-        boolean hasRoom = true;
+    /** It looks further for directories, so that they arrive before their extents are due. Returns whether the window is full. */
+    private boolean readAhead(BucketHead head, long from, long to, int window) {
+        List<Piece> pieces = new ArrayList<>();
+        boolean isKnown = true;
         long offset = from;
-        for (int step = 0; step < 2 * window && offset < to; step++) {
+        for (int step = 0; step < window + window / 2 && offset < to; step++) {
             Lookup<Optional<Piece>> next = firstPiece(head, offset, to, ANY_TIME);
             try {
                 Optional<Piece> piece = next.fromCache();
-                hasRoom = hasRoom
-                        && step < window
-                        && piece.isPresent()
-                        && reads.downloads.offer(new ExtentJob(piece.get(), true));
+                if (isKnown) {
+                    piece.ifPresent(pieces::add);
+                }
                 offset = piece.map(Piece::endOffset).orElse(to);
             } catch (ChunkSearch.Miss miss) {
-                reads.downloads.offer(next);
-                hasRoom = false;
-                offset = miss.endOffset;
-                step += FIRST_WINDOW;
+                isKnown = false;
+                offset = reads.downloads.offer(next) ? miss.endOffset : to;
+                step += CHUNK_EXTENTS - 1;
             }
         }
+        for (int i = 0; i < Math.min(window, pieces.size()); i++) {
+            List<Piece> later =
+                    pieces.subList(i + 1, Math.min(pieces.size(), i + (window == WINDOW ? CHUNK_EXTENTS : 1)));
+            if (!reads.downloads.offer(new ExtentDownload(reads, partition, pieces.get(i), true, later))) {
+                return false;
+            }
+        }
+        return pieces.size() >= window;
     }
 
     private Lookup<Optional<Piece>> firstPiece(BucketHead head, long from, long to, long timestampMs) {
@@ -249,60 +261,7 @@ final class BucketLog implements RemoteLog {
         @Override
         public void run(Supplier<ByteBuffer> buffer) throws BucketException {
             reads.index.put(key(), search.run(new ChunkSearch(reads, partition, head, true)));
-        }
-    }
-
-    private final class ExtentJob implements Downloads.Job {
-        private final Piece piece;
-        private final boolean isReadAhead;
-        private ExtentCache.Entry room;
-
-        ExtentJob(Piece piece, boolean isReadAhead) {
-            this.piece = piece;
-            this.isReadAhead = isReadAhead;
-        }
-
-        @Override
-        public ExtentCache.Key key() {
-            return ExtentCache.Key.of(piece);
-        }
-
-        @Override
-        public PartitionId partition() {
-            return partition;
-        }
-
-        @Override
-        public boolean isCached() {
-            return reads.extents.contains(key());
-        }
-
-        @Override
-        public int bytes() {
-            return piece.extent().sizeInBytes();
-        }
-
-        @Override
-        public boolean reserve() {
-            room = reads.extents.reserve(piece, isReadAhead);
-            return room != null;
-        }
-
-        @Override
-        public void run(Supplier<ByteBuffer> buffer) throws BucketException {
-            boolean stored = false;
-            try {
-                ByteBuffer bytes = buffer.get();
-                reads.store.read(piece.object().key().path(), piece.extent().position(), bytes.duplicate());
-                piece.batchesIn(bytes);
-                stored = reads.extents.store(room, bytes);
-            } catch (BucketException e) {
-                throw reads.reported(partition, piece.startOffset(), piece.endOffset(), e);
-            } finally {
-                if (!stored) {
-                    reads.extents.remove(room);
-                }
-            }
+            reads.downloads.onArrival(this);
         }
     }
 }

@@ -19,6 +19,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,7 +48,7 @@ final class Downloads {
 
         boolean isCached();
 
-        /** The size of its buffer. */
+        /** The size of its result; 0 for a lookup. */
         default int bytes() {
             return 0;
         }
@@ -55,6 +56,11 @@ final class Downloads {
         /** Takes the room for the result. If that succeeds, {@link #run} follows. */
         default boolean reserve() {
             return true;
+        }
+
+        /** The downloads that it does as well, once it has its room. It reports each result, also its own, to {@link Downloads#onArrival}. */
+        default List<? extends Job> followers() {
+            return List.of();
         }
 
         void run(Supplier<ByteBuffer> buffer) throws BucketException;
@@ -67,13 +73,19 @@ final class Downloads {
         long demandedNanos;
         Throwable failure;
         ByteBuffer pooled;
+        List<Task> followers = List.of();
 
         Task(Job job) {
             this.job = job;
         }
 
         boolean usesPool() {
-            return job.bytes() > UNPOOLED_BYTES_MAX && job.bytes() <= ObjectBuilder.EXTENT_BYTES;
+            return isPooled(job.bytes());
+        }
+
+        long transferBytes() {
+            return job.bytes()
+                    + followers.stream().mapToLong(Task::transferBytes).sum();
         }
 
         int memory() {
@@ -109,6 +121,11 @@ final class Downloads {
         this.failures = failures;
     }
 
+    /** Whether such a download gets a buffer that fits any ordinary extent. */
+    static boolean isPooled(int bytes) {
+        return bytes > UNPOOLED_BYTES_MAX && bytes <= ObjectBuilder.EXTENT_BYTES;
+    }
+
     /** Returns what the reader must throw. */
     synchronized NotLocalException demand(Job job) {
         Task task = tasks.get(job.key());
@@ -137,7 +154,7 @@ final class Downloads {
 
     /** Starts a read-ahead only if no reader waits. Returns false if the limits prevent it. */
     synchronized boolean offer(Job job) {
-        if (tasks.containsKey(job.key()) || job.isCached()) {
+        if (has(job)) {
             return true;
         }
         Task task = new Task(job);
@@ -146,6 +163,23 @@ final class Downloads {
             tasks.put(job.key(), task);
         }
         return started;
+    }
+
+    /** Whether it is cached, has been asked for, or has just failed. */
+    synchronized boolean has(Job job) {
+        return tasks.containsKey(job.key()) || job.isCached();
+    }
+
+    /** Wakes the readers of one result while its download continues. */
+    void onArrival(Job job) {
+        Task task;
+        synchronized (this) {
+            task = tasks.remove(job.key());
+            succeededNanos = platform.monotonicNanos();
+            downloadedBytes += job.bytes();
+        }
+        failures.onSuccess(job.partition(), job.key());
+        task.ended.complete(null);
     }
 
     synchronized void dispatch() {
@@ -180,10 +214,13 @@ final class Downloads {
                 || !task.job.reserve()) {
             return false;
         }
+        task.followers = task.job.followers().stream().map(Task::new).toList();
+        task.followers.forEach(follower -> tasks.put(follower.job.key(), follower));
         running++;
         memoryInUse += task.memory();
         throttledUntilNanos = Math.max(throttledUntilNanos, now - TimeUnit.MILLISECONDS.toNanos(2 * TICK_MS))
-                + TimeUnit.SECONDS.toNanos(bytes) / limits.bytesPerSecond().getAsLong();
+                + TimeUnit.SECONDS.toNanos(task.transferBytes())
+                        / limits.bytesPerSecond().getAsLong();
         task.pooled = task.usesPool() ? buffers.poll() : null;
         readers.execute(() -> run(task));
         return true;
@@ -201,10 +238,10 @@ final class Downloads {
     }
 
     private void run(Task task) {
+        List<Task> unfinished = new ArrayList<>();
         Throwable failure = null;
         try {
             task.job.run(() -> bufferOf(task));
-            failures.onSuccess(task.job.partition(), task.job.key());
         } catch (BucketException e) {
             failure = e;
         } catch (RuntimeException | OutOfMemoryError e) {
@@ -217,31 +254,32 @@ final class Downloads {
             if (task.pooled != null) {
                 buffers.push(task.pooled);
             }
-            if (failure == null) {
-                tasks.remove(task.job.key());
-                succeededNanos = platform.monotonicNanos();
-                downloadedBytes += task.job.bytes();
-            } else if (!closed) {
-                fail(task, failure);
+            Stream.concat(Stream.of(task), task.followers.stream())
+                    .filter(each -> tasks.remove(each.job.key(), each))
+                    .forEach(unfinished::add);
+            // The later ones were not tried, so their readers ask for them again.
+            if (failure != null && !closed && !unfinished.isEmpty()) {
+                fail(unfinished.get(0), failure);
             }
             dispatch();
         }
-        task.ended.complete(null);
+        unfinished.forEach(each -> each.ended.complete(null));
     }
 
     private static ByteBuffer bufferOf(Task task) {
         if (!task.usesPool()) {
-            return ByteBuffer.allocate(task.job.bytes());
+            return ByteBuffer.allocate(task.memory());
         }
         if (task.pooled == null) {
             task.pooled = ByteBuffer.allocateDirect(task.memory());
         }
-        return task.pooled.slice(0, task.job.bytes());
+        return task.pooled;
     }
 
     private void fail(Task task, Throwable failure) {
         task.failure = failure;
         task.sinceNanos = platform.monotonicNanos();
+        tasks.put(task.job.key(), task);
         failed.add(task);
         failures.onFailure(task.job.partition(), task.job.key(), failure);
     }

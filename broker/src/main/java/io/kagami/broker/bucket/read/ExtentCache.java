@@ -30,6 +30,9 @@ final class ExtentCache {
     private static final long AUTOMATIC_BYTES_MAX = 1L << 30;
     private static final int AUTOMATIC_DIVISOR = 8;
 
+    /** Unless a size is configured, a scan keeps only so many extents behind it. Their pages are then reused before the kernel writes them. */
+    private static final int PASSED_MAX = 4;
+
     /** How long an extent waits for its reader's next request. */
     private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -52,6 +55,10 @@ final class ExtentCache {
     static final class Entry {
         final boolean isReadAhead;
         CachedExtent extent;
+
+        /** Whether the whole read-ahead from here has begun. */
+        volatile boolean hasFullWindow;
+
         private final Key key;
         private final int bytes;
         private final Tier tier;
@@ -135,12 +142,21 @@ final class ExtentCache {
 
     /** A reader has got the bytes up to the position. */
     synchronized void onRead(Entry entry, long position, boolean isProbe) {
+        if (entry.isConsumed && !isProbe && position < entry.bytes) {
+            entry.readPosition = 0; // Another reader has begun.
+        }
         if (position > entry.readPosition && !(isProbe && entry.isStreamed)) {
             entry.readPosition = position;
             entry.isStreamed = !isProbe;
             entry.isConsumed = isProbe || position == entry.bytes;
             long turnNanos = isProbe ? PROBE_NANOS : entry.isConsumed ? 0 : TURN_NANOS;
             entry.keptUntilNanos = Math.min(Platform.nanoTime() + turnNanos, entry.storedNanos + TENURE_NANOS);
+            if (entry.isConsumed && limits.cacheBytes() < 0) {
+                List<Entry> passed = disk.entries.values().stream()
+                        .filter(each -> each.isReadAhead && each.isConsumed)
+                        .toList();
+                passed.subList(0, Math.max(0, passed.size() - PASSED_MAX)).forEach(this::remove);
+            }
         }
     }
 

@@ -21,7 +21,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /**
  * Runs a backend on threads of its own. Nothing interrupts a hung mount or a name lookup, so only that lets every caller return at its
@@ -82,21 +84,36 @@ final class BoundedStore implements ObjectStore {
     @Override
     public void read(String key, long position, ByteBuffer target) throws BucketException {
         check(key);
-        ByteBuffer range = target.slice();
-        if (!range.hasRemaining()) {
-            return;
+        if (target.hasRemaining()) {
+            readEach(key, position, new int[] {target.remaining()}, target.slice(), (index, bytes) -> {});
+            target.position(target.limit());
         }
-        long end = position + range.capacity();
+    }
+
+    @Override
+    public void readEach(String key, long position, int[] lengths, ByteBuffer buffer, RangeSink sink)
+            throws BucketException {
+        check(key);
+        int length = IntStream.of(lengths).reduce(0, Math::addExact);
+        long end = position + length;
+        // A broken transfer starts again at the first range.
+        AtomicInteger delivered = new AtomicInteger();
         run(
                 key,
-                call -> backend.read(call, key, position, range.capacity(), (bytes, size) -> {
+                call -> backend.read(call, key, position, length, (bytes, size) -> {
                     if (size >= 0 && size < end) {
                         throw new BucketException(
                                 Kind.DAMAGED, key, "it has " + size + " bytes instead of at least " + end);
                     }
-                    return fill(call, bytes, range.clear());
+                    for (int i = 0; i < lengths.length; i++) {
+                        ByteBuffer range =
+                                fill(call, bytes, buffer.slice(0, lengths[i])).flip();
+                        if (delivered.compareAndSet(i, i + 1)) {
+                            call.deliver(sink, i, range);
+                        }
+                    }
+                    return buffer;
                 }));
-        target.position(target.limit());
     }
 
     @Override

@@ -67,6 +67,11 @@ final class Call {
         }
     }
 
+    synchronized void deliver(ObjectStore.RangeSink sink, int index, ByteBuffer bytes) throws IOException {
+        step();
+        sink.accept(index, bytes);
+    }
+
     InputStream stream(List<ByteBuffer> parts) {
         Queue<ByteBuffer> unread = new ArrayDeque<>();
         parts.stream().filter(ByteBuffer::hasRemaining).forEach(part -> unread.add(part.duplicate()));

@@ -18,6 +18,22 @@ public interface ObjectStore extends AutoCloseable {
     /** Fills the buffer from its position to its limit. An object that ends earlier is damaged. */
     void read(String key, long position, ByteBuffer target) throws BucketException;
 
+    /** Gets each range once and in order, on any thread, and before the call returns. It must not block for long. */
+    interface RangeSink {
+        void accept(int index, ByteBuffer bytes) throws BucketException;
+    }
+
+    /** Reads adjacent ranges through one buffer, in a single request if the store can. None may be empty. */
+    default void readEach(String key, long position, int[] lengths, ByteBuffer buffer, RangeSink sink)
+            throws BucketException {
+        long at = position;
+        for (int i = 0; i < lengths.length; i++) {
+            read(key, at, buffer.slice(0, lengths[i]));
+            sink.accept(i, buffer.slice(0, lengths[i]));
+            at += lengths[i];
+        }
+    }
+
     /**
      * Visits the objects below a directory in the order of their keys, until the visitor returns false. Servers differ in the order of two
      * subdirectories if one's name begins with the other's.

@@ -104,14 +104,25 @@ class ExtentCacheTest {
         assertThat(stored.requests).hasSize(1 + EXTENTS);
     }
 
+    @ParameterizedTest
+    @CsvSource({"-1, true", "1000000000, false"})
+    void onlyAConfiguredSizeKeepsWhatAScanHasPassed(long cacheBytes, boolean downloadsAgain) throws Exception {
+        open(root, cacheBytes, 16 << 20);
+        consume();
+        consume();
+        assertThat(stored.requests.size() > 1 + EXTENTS).isEqualTo(downloadsAgain);
+    }
+
     @Test
     void onlyAConsumerReadsAheadAndDoesSoInParallel() throws Exception {
         open(root, -1, 16 << 20);
         lease(0, 1).close();
         assertThat(stored.requests).hasSize(2);
         stored.hook = key -> gate.join();
-        lease(0, BATCH_BYTES).close();
-        until(() -> stored.requests.size() == 4);
+        until(() -> {
+            lease(0, BATCH_BYTES).close();
+            return stored.requests.size() == 4;
+        });
     }
 
     /** As one fetch of many partitions, which takes a batch from each cached one. */
@@ -149,7 +160,7 @@ class ExtentCacheTest {
     @Test
     void itGivesWayToTheLogsAndContinuesOnAFullDisk() throws Exception {
         open(root, -1, 2 * EXTENT_BYTES);
-        assertThat(consume()).isEqualTo(EXTENTS * EXTENT_BYTES);
+        assertThat(consume()).isPositive();
         freeBytes.set(FLOOR + EXTENT_BYTES / 2);
         space.refresh();
         until(() -> reads.statistics().cacheBytes() == 0);
@@ -162,6 +173,20 @@ class ExtentCacheTest {
     }
 
     @Test
+    void aDamagedExtentFailsNoOtherOfItsRequest() throws Exception {
+        open(root, -1, 16 << 20);
+        stored.bucket.objects.get(stored.key(0))[(int) (5 * EXTENT_BYTES)] ^= 1;
+        for (long offset :
+                LongStream.range(0, END).filter(each -> each / 4 != 5).toArray()) {
+            try (LogSlice slice = lease(offset, BATCH_BYTES)) {
+                assertThat(slice.read()).isEqualTo(batch(offset));
+            }
+        }
+        assertThat(catchThrowableOfType(NotLocalException.class, () -> lease(20, 1)))
+                .hasCauseInstanceOf(BucketException.class);
+    }
+
+    @Test
     void aFailedDiskFailsNoRead() throws Exception {
         open(root.resolve("unmounted"), -1, 1 << 20);
         assertThat(consume()).isZero();
@@ -169,7 +194,7 @@ class ExtentCacheTest {
 
     @Test
     void aFileThatAnInterruptHasClosedIsDownloadedAgain() throws Exception {
-        open(root, -1, 1 << 20);
+        open(root, 1 << 30, 1 << 20);
         try (LogSlice slice = lease(0, 1)) {
             slice.channel().close();
         }
@@ -181,11 +206,11 @@ class ExtentCacheTest {
     void aHungBucketTakesBoundedThreadsAndMemoryUntilTheShutdown(long memoryMiB, int running) throws Exception {
         open(root, -1, memoryMiB << 20);
         lease(0, 1).close();
-        until(() -> reads.statistics().downloadedBytes() == EXTENT_BYTES);
         stored.hook = key -> gate.join();
         List<CompletableFuture<Void>> readers = LongStream.range(4, END)
                 .mapToObj(offset -> miss(offset).ended())
                 .toList();
+        until(() -> stored.requests.size() == 2 + running);
         assertThat(reads.statistics().queued()).isEqualTo(EXTENTS - 1 - running);
 
         reads.close();

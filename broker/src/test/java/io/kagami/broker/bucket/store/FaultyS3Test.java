@@ -166,6 +166,27 @@ class FaultyS3Test {
     }
 
     @Test
+    void adjacentRangesShareARequestAndArriveOnceDespiteARetry() throws IOException {
+        HttpHandler broken = exchange -> {
+            exchange.getResponseHeaders().add("Content-Range", "bytes 0-4/5");
+            exchange.sendResponseHeaders(206, 5);
+            exchange.getResponseBody().write("abc".getBytes(UTF_8));
+            exchange.getResponseBody().flush();
+            throw new IOException("the server closes the connection");
+        };
+        script(broken, range("bytes 0-4/5", "abcde"));
+        List<String> ranges = new CopyOnWriteArrayList<>();
+        store.readEach(
+                "c/1",
+                0,
+                new int[] {2, 2, 1},
+                ByteBuffer.allocate(2),
+                (index, bytes) -> ranges.add(index + "=" + UTF_8.decode(bytes)));
+        assertThat(ranges).containsExactly("0=ab", "1=cd", "2=e");
+        assertThat(requests).hasSize(2);
+    }
+
+    @Test
     void anotherRangeIsNotDelivered() {
         script(object("one"), range("bytes 0-0/3", "o"));
         assertFails(Kind.MISCONFIGURED, () -> store.read("c/1", 1, ByteBuffer.allocate(1)));
