@@ -11,6 +11,7 @@ import io.kagami.broker.storage.repair.Repairs;
 import io.kagami.log.AbortedTxn;
 import io.kagami.log.DamagedRange;
 import io.kagami.log.Removals;
+import io.kagami.log.clean.BatchRewriter;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.Placeholders;
 import io.kagami.log.repair.Donor;
@@ -20,6 +21,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -60,6 +62,32 @@ class ReplacementsTest {
                     .orElseThrow();
             return new Chunk(startOffset, next.duplicate(), Long.MAX_VALUE, Long.MAX_VALUE, Removals.NONE);
         }
+    }
+
+    /** A source that the mirror takes for aligned. */
+    private record Source(Donor copy) implements Donor, Donor.Audit {
+        @Override
+        public Chunk read(long from, long to) throws Unavailable {
+            return copy.read(from, to);
+        }
+
+        @Override
+        public Optional<Audit> audit() {
+            return Optional.of(this);
+        }
+
+        @Override
+        public boolean contradicts(ByteBuffer intact, ByteBuffer other) {
+            return false;
+        }
+
+        @Override
+        public boolean mayReplace(ByteBuffer intact, ByteBuffer other) {
+            return true;
+        }
+
+        @Override
+        public void readKeys(ByteBuffer batch, BatchRewriter.Sink sink) {}
     }
 
     @BeforeEach
@@ -240,7 +268,7 @@ class ReplacementsTest {
     }
 
     @Test
-    void aDonorThatMayHaveDivergedNeedsTheDigest() throws IOException {
+    void theDigestRefusesOtherRecordsAndAdmitsADonorThatMayHaveDiverged() throws IOException {
         offload(200);
         TestLog other = site.newLog("other");
         other.leads = false;
@@ -250,6 +278,8 @@ class ReplacementsTest {
         awaitAttempts();
         assertThat(ledger)
                 .containsExactly(loss(chunks.get(1).startOffset(), chunks.get(1).endOffset()));
+        donors.set(0, new Source(new Copy(other.batches(), 0, false)));
+        awaitAttempts();
         donors.set(0, new Copy(original, 0, true));
         assertHeals();
     }
@@ -336,6 +366,19 @@ class ReplacementsTest {
         site.stored.objects.putAll(mounted);
         assertHeals();
         assertThat(ledger).isEmpty();
+    }
+
+    @Test
+    void theSourceSuppliesAChunkWhoseStartIsDeletedUnlessItHasGaps() throws IOException {
+        offload(200);
+        log.log.advanceStart(11);
+        List<ByteBuffer> compacted = new ArrayList<>(original);
+        compacted.remove(20);
+        donors.add(new Source(new Copy(compacted, 11, false)));
+        lose(chunks.get(0));
+        awaitAttempts();
+        donors.set(0, new Source(new Copy(original, 11, false)));
+        assertHeals();
     }
 
     @Test

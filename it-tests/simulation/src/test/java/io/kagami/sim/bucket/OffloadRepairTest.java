@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.broker.bucket.format.BucketReader;
 import io.kagami.broker.bucket.format.ChunkPrefixes;
+import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.metadata.core.ChunkRef;
 import io.kagami.mirror.core.align.LedgerEntry;
@@ -16,6 +17,7 @@ import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.world.Node;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
@@ -96,6 +98,54 @@ class OffloadRepairTest {
             site.mirror.source.stopAll();
             site.bucket.lose(chunkAt(site, offset).object().key().path());
             site.assertReadable(site.mirror.applications);
+        });
+    }
+
+    @Test
+    void aFollowerSuppliesWhatOnlyTheLeaderHasEvicted() {
+        OffloadWorld.simulate(3, site -> {
+            MirrorWorld mirror = site.mirror;
+            Node follower = site.world.node(mirror.leader(TOPIC, 0).id() % 3 + 1);
+            mirror.kill(follower, false);
+            follower.settings().put("log.local.retention.ms", "3600000");
+            follower.start();
+            mirror.await("the follower", follower::ready);
+            mirror.run(10_000);
+            long offset = site.source.end + 24;
+            site.append(12);
+            mirror.run(3_000);
+            site.append(1);
+            mirror.await(
+                    "the eviction",
+                    () -> site.views().stream()
+                                    .filter(view -> view.localStartOffset() > offset)
+                                    .count()
+                            == 2);
+            mirror.source.stopAll();
+            awaitReplaced(site, loseLastCopy(site, offset));
+            site.assertReadable(mirror.applications);
+        });
+    }
+
+    @Test
+    void aClusterThatTakesOverCopiesAndRepairsItsInheritedChunksAndReleasesThem() {
+        OffloadWorld.simulate(1, site -> {
+            site.mirror.run(15_000);
+            PointKey point = site.bucket.awaitPoint();
+            site.mirror.kill(site.world.node(1), false);
+            Recovered copy = new Recovered(site.world, "copy", site.settings);
+            assertThat(copy.recover(point, "--take-over").exitCode()).isZero();
+            assertThat(site.bucket.keys()).anyMatch(SimBucket::isPin);
+            site.bucket.lose(chunkAt(site, 20).object().key().path());
+            copy.start();
+            site.world.await(
+                    60_000,
+                    () -> site.bucket.keys().stream().noneMatch(SimBucket::isPin),
+                    () -> "The inherited pin stays");
+            site.bucket.keys().stream()
+                    .filter(key -> key.startsWith(point.prefix()))
+                    .forEach(site.bucket::lose);
+            site.assertReadable(copy.applications);
         });
     }
 
