@@ -14,6 +14,7 @@ import io.kagami.sim.runtime.Threshold;
 import io.kagami.sim.world.Drive;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
@@ -151,7 +152,10 @@ class DownloadsTest {
             o.bucket.keys().stream()
                     .filter(key -> key.startsWith(point.prefix()))
                     .forEach(o.bucket::lose);
-            PointKey own = o.bucket.awaitPoint();
+            PointKey own = o.bucket.points().stream()
+                    .filter(PointKey::complete)
+                    .max(Comparator.comparingLong(PointKey::round))
+                    .orElseThrow();
             assertThat(table(copy)).isEqualTo(Map.of(1, 301, 3, 329));
 
             Recovered second = new Recovered(o.world, "second", o.settings).open(own);
