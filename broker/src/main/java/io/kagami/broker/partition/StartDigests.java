@@ -12,6 +12,7 @@ import io.kagami.mirror.core.SameRecords;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,11 +23,7 @@ final class StartDigests {
     private StartDigests() {}
 
     /** On the partition's loop, before the log start moves to the offset. No deletion waits for the bucket, so an evicted record's digest follows it. */
-    static void keep(LocalPartition partition, long startOffset) {
-        keep(partition, partition.view(), startOffset);
-    }
-
-    private static void keep(LocalPartition partition, LogView before, long startOffset) {
+    static void keep(LocalPartition partition, LogView before, long startOffset, Consumer<StartDigest> store) {
         int digest = SameRecords.NO_DIGEST;
         try {
             digest = digest(partition.logName(), before, startOffset - 1);
@@ -36,12 +33,12 @@ final class StartDigests {
                     .thenRun(() -> partition.queueUpkeep(log -> {
                         if (log.view().startOffset() == startOffset
                                 && partition.role().term().equals(term)) {
-                            keep(partition, before, startOffset);
+                            keep(partition, before, startOffset, store);
                             partition.role().announceChange();
                         }
                     }));
         }
-        partition.log().keepDigest(new StartDigest(startOffset, digest));
+        store.accept(new StartDigest(startOffset, digest));
     }
 
     /** A damaged segment must stay deletable, so a failed read does not fail the deletion. */

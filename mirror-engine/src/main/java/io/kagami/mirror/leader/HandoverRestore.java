@@ -50,6 +50,8 @@ final class HandoverRestore {
     /** The log cannot be continued, because it could not be rewound. */
     private boolean abandoned;
 
+    private long uploadWaitMs;
+
     /** @param chunks bounds the batches that all partitions hold in memory */
     HandoverRestore(LeaderContext mirror, Flow.Gate chunks, PartitionLifecycle part) {
         this.mirror = mirror;
@@ -109,7 +111,7 @@ final class HandoverRestore {
         return flow.iterate(
                         !abandoned,
                         more -> !more,
-                        more -> mirror.cluster().awaitsUpload(id) ? awaitUpload() : chunks.run(() -> appendNext(copy)))
+                        more -> awaitsUpload() ? awaitUpload() : chunks.run(() -> appendNext(copy)))
                 .thenCompose(appended -> flow.on(mirror.local().force(id)))
                 .thenCompose(log -> {
                     // A record with an unknown outcome can still take effect, so the log must keep this end offset.
@@ -117,6 +119,12 @@ final class HandoverRestore {
                     return flow.on(retained.storeRestored(id, part.electedEpoch(), stopId, log.endOffset()));
                 })
                 .thenApply(stored -> null);
+    }
+
+    /** If the upload stands still, the failover is worth the disk's margin. */
+    private boolean awaitsUpload() {
+        uploadWaitMs = mirror.cluster().awaitsUpload(id) ? uploadWaitMs + UPLOAD_POLL_MS : 0;
+        return uploadWaitMs > 0 && uploadWaitMs <= PATIENCE_MS;
     }
 
     private CompletableFuture<Boolean> awaitUpload() {

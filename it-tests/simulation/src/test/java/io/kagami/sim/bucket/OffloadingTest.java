@@ -222,6 +222,51 @@ class OffloadingTest {
     }
 
     @Test
+    void aLogWithoutALocalBatchResumesMirroringAndFailsOverInAnOutage() {
+        OffloadWorld.simulate(3, o -> {
+            evictWhole(o);
+            o.mirror.crash(true);
+            evictWhole(o);
+            o.setBucket(Result.OUTAGE);
+            o.mirror.crash(true);
+            o.mirror.run(10_000);
+            Operator.ok(o.mirror.operator.stop(TOPIC, Permit.FORCE));
+            assertThat(o.mirror.applications.produce(TOPIC, 0)).isGreaterThanOrEqualTo(o.source.end);
+        });
+    }
+
+    private static void evictWhole(OffloadWorld o) {
+        o.source.appendBatch(1, 1 << 20);
+        o.awaitEvicted(o.source.end);
+    }
+
+    @Test
+    void noReplicaEvictsALostChunkBeforeItIsUploadedAgain() {
+        OffloadWorld.simulate(3, o -> {
+            o.mirror.setTopicConfig(TOPIC, "local.retention.ms", "600000");
+            o.append(30);
+            o.mirror.await("the offloaded end", () -> o.head().offloadedEnd() == o.source.end);
+            o.bucket.faults = call ->
+                    call.operation() == Operation.PUT && call.key().contains("/data/")
+                            ? Result.THROTTLED
+                            : Result.SUCCESS;
+            List<String> chunks = chunkKeys(o);
+            o.bucket.lose(chunks.get(chunks.size() - 1));
+            o.mirror.await("the audit", () -> o.world.image().bucket().loss().isPresent());
+            o.mirror.run(5_000);
+            long end = o.source.end;
+            o.source.appendBatch(1, 10);
+            o.mirror.setTopicConfig(TOPIC, "local.retention.ms", "1000");
+            o.mirror.run(10_000);
+            assertThat(o.views()).allMatch(view -> view.localStartOffset() < end);
+
+            o.setBucket(Result.SUCCESS);
+            o.awaitEvicted(end);
+            o.assertReadable(o.mirror.applications);
+        });
+    }
+
+    @Test
     void theCopyRateLimitsTheChunks() {
         OffloadWorld.simulate(1, Map.of("remote.log.manager.copy.max.bytes.per.second", "2000"), o -> {
             long sinceMs = o.mirror.nowMs();
