@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
 /** Decides what one offloading log evicts and rolls now. The local retention comes first, and then the room of its directory. */
 final class EvictionPlan {
     /** A last segment of this size outlasts the local retention, because alignments and elections read the last batch. */
-    static final long SMALL_BYTES = 1 << 20;
+    static final int SMALL_BYTES = 1 << 20;
 
     private static final int SEGMENTS_PER_MARGIN = 8;
     /** Segments grow with a log that cannot be evicted, which bounds their number in an outage. */

@@ -298,11 +298,13 @@ public final class Backups {
         cluster.node.kill();
     }
 
-    /** Only damage and expiry excuse a failure. The machine may lose power during the command, and does so after it. */
+    /** Only damage, which takes a download to find, and expiry excuse a failure. The machine may lose power during the command, and does so after it. */
     private boolean recover(Recovered cluster, Opened point, boolean takesOver) {
         Machine machine = cluster.node.machine();
         String[] options = Stream.of(
-                        takesOver ? "--take-over" : null, point.key().complete() ? null : "--accept-loss")
+                        takesOver ? "--take-over" : null,
+                        mix.damages() ? "--download" : null,
+                        point.key().complete() ? null : "--accept-loss")
                 .filter(Objects::nonNull)
                 .toArray(String[]::new);
         boolean pinned = !bucket.points().contains(point.key());
@@ -370,6 +372,7 @@ public final class Backups {
         garbage.removeIf(key -> !key.startsWith(ObjectKey.directory(prefix)));
         await(
                 () -> {
+                    garbage.removeAll(PointAudit.keptObjects(bucket));
                     garbage.removeIf(key -> !bucket.objects.containsKey(key)
                             || audit.userOf(key).isPresent());
                     return garbage.isEmpty();

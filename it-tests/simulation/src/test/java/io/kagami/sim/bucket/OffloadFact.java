@@ -11,6 +11,8 @@ public enum OffloadFact {
     /** A replica began above records that it has never had. */
     REBUILT_REPLICA,
     TRUNCATION,
+    /** A pin has kept the truncated records. */
+    KEPT_RECORDS,
     DELETION,
     PUSH,
     HANDOVER,

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 class OffloadSwarmTest {
     private static final int SEEDS = 20;
     private static final int SEEDS_MAX = 100;
+    private static final long EVICTION_MS = 5_000;
 
     @Test
     void theFirstSeedsPass() {
@@ -31,6 +32,7 @@ class OffloadSwarmTest {
     /** Reports each fact once, so that the totals count seeds. */
     static long run(long seed, Consumer<OffloadFact> facts) {
         Set<OffloadFact> reached = EnumSet.noneOf(OffloadFact.class);
+
         long hash = World.run(seed, world -> {
             Offloading offloading = new Offloading(world, reached::add);
             int digit = (int) (seed % 10);
@@ -45,14 +47,15 @@ class OffloadSwarmTest {
             } else {
                 offloading.startFaults();
                 switch (digit) {
-                    case 1, 7 -> PushSwarm.run(world);
+                    case 7 -> PushSwarm.runUncompacted(world, () -> world.sleep(EVICTION_MS));
                     case 2, 8 -> ReplicationSwarm.run(world, variant);
-                    case 4 -> MirrorSwarm.run(world, variant);
+                    case 1, 4 -> MirrorSwarm.runUncompacted(world, variant);
                     default -> LifecycleSwarm.runMistakes(world, variant);
                 }
             }
             offloading.finish();
         });
+
         reached.forEach(facts);
         return hash;
     }

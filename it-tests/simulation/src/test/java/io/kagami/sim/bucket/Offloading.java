@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigResource;
 
 /**
@@ -52,7 +53,12 @@ final class Offloading {
         settings.put("log.local.retention.ms", random.nextBoolean() ? "300" : "2000");
         settings.put("log.retention.check.interval.ms", "1000");
         world.addDefaults(settings);
-        world.describe(mix + " " + settings);
+        List<Threshold> lowered = Stream.of(
+                        Threshold.DOWNLOAD_BYTES_MAX, Threshold.SMALL_BYTES, Threshold.SMALL_LOGS_BYTES)
+                .filter(each -> random.nextBoolean())
+                .toList();
+        lowered.forEach(threshold -> world.scheduler().hooks().lower(threshold, 0));
+        world.describe(mix + " " + settings + " " + lowered);
         world.scheduler().hooks().lower(Threshold.OBJECT_BYTES_MAX, mix.objectBytes());
         world.scheduler().after(STEP_MS_MAX, this::operate);
     }
@@ -116,6 +122,9 @@ final class Offloading {
                     () -> audit.offloaded().isEmpty(),
                     () -> "The download leaves " + audit.offloaded());
             new DiskAudit(world).requireEqualReplicas();
+        }
+        if (!PointAudit.keptObjects(bucket).isEmpty()) {
+            facts.accept(OffloadFact.KEPT_RECORDS);
         }
     }
 }

@@ -4,6 +4,7 @@ import io.kagami.broker.bucket.format.BucketReader;
 import io.kagami.broker.bucket.format.Point;
 import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.format.PointState;
+import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -113,6 +114,31 @@ final class PointAudit {
                 .findFirst();
     }
 
+    /** What salvages and handovers have pinned. All of it must be intact. */
+    static Set<String> keptObjects(SimBucket bucket) {
+        Set<String> objects = new HashSet<>();
+        BucketReader reader = new BucketReader(bucket.view());
+        try {
+            for (Points.Pin pin : new Points(bucket.view()).pins()) {
+                if (pin.name().startsWith(Points.keptPinName(""))) {
+                    for (var head :
+                            Point.load(bucket.view(), pin.path()).heads().entrySet()) {
+                        objects.addAll(objectsOf(reader, head.getKey(), head.getValue()));
+                        reader.read(
+                                head.getKey(),
+                                head.getValue(),
+                                0,
+                                head.getValue().offloadedEnd(),
+                                (piece, batches) -> {});
+                    }
+                }
+            }
+        } catch (IOException e) {
+            throw new Violation(Invariant.BUCKET_OBJECTS, "Pinned records cannot be read", e);
+        }
+        return objects;
+    }
+
     private long nowMs() {
         return bucket.world.scheduler().nowMs();
     }
@@ -213,12 +239,17 @@ final class PointAudit {
         return opened;
     }
 
-    private Copy read(BucketReader reader, PartitionId id, BucketHead head) throws IOException {
+    private static Set<String> objectsOf(BucketReader reader, PartitionId id, BucketHead head) throws IOException {
         Set<String> objects = new HashSet<>();
         head.chunks().pages().forEach(page -> page.copies().forEach(copy -> objects.add(copy.path())));
         reader.layout(id, head, head.startOffset(), head.endOffset())
                 .runs()
                 .forEach(run -> objects.add(run.object().key().path()));
+        return objects;
+    }
+
+    private Copy read(BucketReader reader, PartitionId id, BucketHead head) throws IOException {
+        Set<String> objects = objectsOf(reader, id, head);
         List<RecordBatch> batches = new ArrayList<>();
         try {
             reader.read(id, head, head.startOffset(), head.endOffset(), (piece, bytes) -> MemoryRecords.readableRecords(

@@ -13,9 +13,6 @@ import io.kagami.sim.mirror.ReplicaLog;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Machine;
-import io.kagami.sim.world.NodeFiles;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -449,17 +446,10 @@ public final class CutAudit {
         if (entry.salvaged() == null || entry.firstOffset() > batch.base() || entry.lastOffset() < batch.next() - 1) {
             return false;
         }
-        Path file = world.world
-                .node(entry.salvaged().broker())
-                .machine()
-                .files()
-                .getPath(entry.salvaged().path());
         return losesFiles
-                || (Files.exists(file)
-                        && NodeFiles.batches(file).stream()
-                                .map(NodeFiles.Located::batch)
-                                .anyMatch(saved -> saved.baseOffset() == batch.base()
-                                        && saved.checksum() == batch.header().checksum()));
+                || world.world.salvaged(entry).stream()
+                        .anyMatch(saved -> saved.baseOffset() == batch.base()
+                                && saved.checksum() == batch.header().checksum());
     }
 
     private void require(Stop stop, boolean holds, Supplier<String> otherwise) {

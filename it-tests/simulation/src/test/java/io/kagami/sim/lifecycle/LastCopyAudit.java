@@ -1,5 +1,6 @@
 package io.kagami.sim.lifecycle;
 
+import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.sim.client.ReadCommitted;
@@ -13,9 +14,6 @@ import io.kagami.sim.source.ManagedTopic.Deletion;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
-import io.kagami.sim.world.NodeFiles;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -209,6 +207,17 @@ final class LastCopyAudit {
             List<RecordBatch> batches = fetched.batches();
             rows(batches).stream().filter(row -> row.offset() >= from).forEach(rows::add);
             next = batches.isEmpty() ? from : batches.get(batches.size() - 1).nextOffset();
+            if (next == from
+                    && from < fetched.data().lastStableOffset()
+                    && from
+                            < world.mirror
+                                    .auditor
+                                    .image()
+                                    .bucket()
+                                    .head(new PartitionId(image().id(), 0))
+                                    .offloadedEnd()) {
+                throw new RequestFailed(Errors.OFFSET_NOT_AVAILABLE, partition + " waits for the bucket");
+            }
             if (next == from || next >= fetched.data().highWatermark()) {
                 return new Read(rows, next);
             }
@@ -328,7 +337,7 @@ final class LastCopyAudit {
                         && entry.firstOffset() <= row.offset()
                         && row.offset() <= entry.lastOffset());
             } else if (entry.salvaged() != null && keepsFiles()) {
-                rest.removeAll(salvaged(entry));
+                rest.removeAll(rows(world.simulated.salvaged(entry)));
             } else if (entry.salvaged() != null) {
                 // The file of a retention gap has the records before the gap.
                 long first = entry.kind() == LedgerEntry.Kind.RETENTION_GAP ? 0 : entry.firstOffset();
@@ -340,16 +349,6 @@ final class LastCopyAudit {
 
     private boolean keepsFiles() {
         return world.mix.nodes() == 1 || Collections.disjoint(world.mix.faults(), LOSE_FILES);
-    }
-
-    private List<Row> salvaged(LedgerEntry entry) {
-        Node node = world.simulated.node(entry.salvaged().broker());
-        Path file = node.machine().files().getPath(entry.salvaged().path());
-        return Files.exists(file)
-                ? rows(NodeFiles.batches(file).stream()
-                        .map(NodeFiles.Located::batch)
-                        .toList())
-                : List.of();
     }
 
     /** Retention is no longer recognizable under other configs or by a slow clock, and a purge is not without the group's offset or after a change of the policy. */

@@ -180,6 +180,7 @@ public final class LifecycleSwarm {
         boolean brief = seed % 3 == 2;
         Mix mix = Stream.generate(() -> brief ? Mix.drawBrief(random, true) : Mix.draw(seed, random))
                 .filter(drawn -> brief ? !drawn.has(Mix.Option.OLD_NODE) : drawn.pipelines() == null)
+                .filter(drawn -> !bucketMix.offloads() || !drawn.has(Mix.Option.OLD_NODE))
                 .findFirst()
                 .orElseThrow();
         simulated.describe(mix.toString());

@@ -19,6 +19,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * Applications write to a pushed topic while faults hit both clusters. Then it is handed over, first under faults, and
@@ -64,21 +66,27 @@ public final class PushSwarm {
 
     /** Returns the hash of the run. */
     static long run(long seed, Consumer<Outcome> outcomes) {
-        return World.run(seed, simulated -> run(simulated, outcomes));
+        return World.run(
+                seed, simulated -> run(simulated, Mix.draw(simulated.scheduler().newRandom()), () -> {}, outcomes));
     }
 
-    public static void run(World simulated) {
-        run(simulated, outcome -> {});
+    /** @param beforeStep may wait before the push and before a handover */
+    public static void runUncompacted(World simulated, Runnable beforeStep) {
+        RandomGenerator random = simulated.scheduler().newRandom();
+        Mix mix = Stream.generate(() -> Mix.draw(random))
+                .filter(drawn -> !drawn.configs().containsKey("cleanup.policy"))
+                .findFirst()
+                .orElseThrow();
+        run(simulated, mix, beforeStep, outcome -> {});
     }
 
-    private static void run(World simulated, Consumer<Outcome> outcomes) {
-        Mix mix = Mix.draw(simulated.scheduler().newRandom());
+    private static void run(World simulated, Mix mix, Runnable beforeStep, Consumer<Outcome> outcomes) {
         simulated.describe(mix.toString());
-        new PushSwarm(simulated, mix, outcomes).run();
+        new PushSwarm(simulated, mix, outcomes).run(beforeStep);
     }
 
-    private void run() {
-        startPush();
+    private void run(Runnable beforeStep) {
+        startPush(beforeStep);
         bystanderOffset = world.log(0).end;
         consumedOffset = bystanderOffset;
         world.commitOnTarget(BYSTANDER, bystanderOffset);
@@ -98,6 +106,7 @@ public final class PushSwarm {
             awaitPushedOrRepair();
         }
         world.mayFail.clear();
+        beforeStep.run();
         if (random.nextInt(3) == 0) {
             failOverAfterHandover();
         }
@@ -107,7 +116,7 @@ public final class PushSwarm {
         reached(Outcome.DROPPED_APPEND, world.target.droppedAppends > 0);
     }
 
-    private void startPush() {
+    private void startPush(Runnable beforeStep) {
         if (mix.origin() == Mix.Origin.LOCAL) {
             boolean deletable = !"compact".equals(mix.configs().get("cleanup.policy"));
             world.createLocalTopic(
@@ -125,6 +134,7 @@ public final class PushSwarm {
         if (mix.configs().containsKey("cleanup.policy")) {
             world.mirror.run(1_500);
         }
+        beforeStep.run();
         if (mix.origin() == Mix.Origin.DISASTER) {
             recreate();
         } else {

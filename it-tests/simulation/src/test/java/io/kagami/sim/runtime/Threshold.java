@@ -4,6 +4,7 @@ package io.kagami.sim.runtime;
 public enum Threshold {
     JOURNAL_LOGS_MIN("log/OffsetFiles", "store"),
     BACKLOG_BYTES_MIN("broker/partition/SpaceGate", "appendMirrored"),
+    SMALL_BYTES("broker/bucket/offload/EvictionPlan", "<init>"),
     ARENA_BYTES("log/disk/AlignedBuffers", "grow"),
     DOWNLOAD_BYTES_MAX("broker/mirror/retain/OffloadedRanges", "downloadBytesMax"),
     SMALL_LOGS_BYTES("broker/tools/bucket/LazyLogs", "large"),

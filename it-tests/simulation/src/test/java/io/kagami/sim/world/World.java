@@ -1,16 +1,23 @@
 package io.kagami.sim.world;
 
 import io.kagami.broker.bucket.format.BucketReader;
+import io.kagami.broker.bucket.format.PinnedLog;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.partition.Partition;
+import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.protocol.records.PinnedRange;
 import io.kagami.sim.net.Network;
 import io.kagami.sim.runtime.Scheduler;
 import io.netty.resolver.DefaultAddressResolverGroup;
+import java.io.IOException;
 import java.lang.reflect.Field;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -21,6 +28,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
 
 /** The machines of one simulation. Everything that happens in it follows from the seed. */
 public final class World {
@@ -50,6 +59,7 @@ public final class World {
     private final StepAudit steps;
     private final Map<String, String> defaults = new HashMap<>(SETTINGS);
     private String description = "";
+    private ObjectStore objects;
     private BucketReader archive;
 
     private World(Scheduler scheduler) {
@@ -109,7 +119,31 @@ public final class World {
 
     /** @param objects all that the bucket has ever had, without damage */
     public void readEvictedFrom(ObjectStore objects) {
-        archive = new BucketReader(objects);
+        this.objects = objects;
+        this.archive = new BucketReader(objects);
+    }
+
+    /** The batches of the entry's salvage file, with those that it has left in the bucket. Empty if the file is gone. */
+    public List<RecordBatch> salvaged(LedgerEntry entry) {
+        Path file = node(entry.salvaged().broker())
+                .machine()
+                .files()
+                .getPath(entry.salvaged().path());
+        ByteBuffer bytes = ByteBuffer.wrap(Files.exists(file) ? NodeFiles.read(file) : new byte[0]);
+        List<RecordBatch> batches = new ArrayList<>();
+        Consumer<ByteBuffer> sink =
+                read -> MemoryRecords.readableRecords(read.slice()).batches().forEach(batches::add);
+        PinnedRange.parse(bytes).ifPresent(range -> {
+            try {
+                new PinnedLog(objects, range.pin()).forEach(range.fromOffset(), range.toOffset(), sink);
+            } catch (IOException e) {
+                throw new Violation(Invariant.BUCKET_OBJECTS, range + " cannot be read", e);
+            }
+            bytes.position(range.header().remaining());
+        });
+        sink.accept(bytes);
+        batches.forEach(RecordBatch::ensureValid);
+        return batches;
     }
 
     public Evicted evicted(Node node, Partition replica) {

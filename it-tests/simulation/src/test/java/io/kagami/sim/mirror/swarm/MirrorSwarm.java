@@ -81,8 +81,8 @@ public final class MirrorSwarm {
         return World.run(seed, world -> run(world, seed, adjustment, outcomes));
     }
 
-    public static void run(World world, long seed) {
-        run(world, seed, mix -> {}, outcome -> {});
+    public static void runUncompacted(World world, long seed) {
+        run(world, seed, mix -> mix.compaction = false, outcome -> {});
     }
 
     private static void run(World world, long seed, Consumer<Mix> adjustment, Consumer<Outcome> outcomes) {
