@@ -176,7 +176,7 @@ class FileRangeTest {
     /** Three partitions: a large range, no records, a small range. */
     private FetchResponseData response(boolean ofFile) {
         List<FetchResponseData.PartitionData> partitions = new ArrayList<>();
-        int[][] ranges = {{100, 2_500_000}, {0, 0}, {2_999_000, 1_000}};
+        int[][] ranges = {{100, 2_500_000}, {0, 0}, {2_999_000, 1_000}, {7, 70_000}};
         for (int i = 0; i < ranges.length; i++) {
             partitions.add(new FetchResponseData.PartitionData()
                     .setPartitionIndex(i)
@@ -190,9 +190,13 @@ class FileRangeTest {
 
     private BaseRecords slice(int position, int size) {
         leases.incrementAndGet();
-        // A response can mix both kinds of lease.
+        // A response can mix all kinds of lease.
         return size % 2 == 0
-                ? new SliceRecords(file, position, size, leases::decrementAndGet)
+                ? new SliceRecords(
+                        position % 2 == 0 ? file : new MemoryChannel(ByteBuffer.wrap(content)),
+                        position,
+                        size,
+                        leases::decrementAndGet)
                 : new SliceRecords(
                         ByteBuffer.allocateDirect(size)
                                 .put(content, position, size)

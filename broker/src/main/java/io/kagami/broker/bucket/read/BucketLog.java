@@ -93,8 +93,8 @@ final class BucketLog implements RemoteLog {
         }
         try {
             boolean isProbe = bytesMax <= 1;
-            if (!isProbe && !entry.hasFullWindow) {
-                entry.hasFullWindow =
+            if (!isProbe && !entry.hasReadAhead) {
+                entry.hasReadAhead =
                         readAhead(head, piece.endOffset(), upperOffset, entry.isReadAhead ? WINDOW : FIRST_WINDOW);
             }
             Optional<Slice> found = entry.extent.read(range.from, range.to, range.timestampMs, upperOffset, bytesMax);
@@ -112,7 +112,7 @@ final class BucketLog implements RemoteLog {
         }
     }
 
-    /** It looks further for directories, so that they arrive before their extents are due. Returns whether the window is full. */
+    /** It looks further for directories, so that they arrive before their extents are due. Returns whether the rest can wait for the next extent. */
     private boolean readAhead(BucketHead head, long from, long to, int window) {
         List<Piece> pieces = new ArrayList<>();
         boolean isKnown = true;
@@ -135,10 +135,10 @@ final class BucketLog implements RemoteLog {
             List<Piece> later =
                     pieces.subList(i + 1, Math.min(pieces.size(), i + (window == WINDOW ? CHUNK_EXTENTS : 1)));
             if (!reads.downloads.offer(new ExtentDownload(reads, partition, pieces.get(i), true, later))) {
-                return false;
+                return i >= CHUNK_EXTENTS;
             }
         }
-        return pieces.size() >= window;
+        return pieces.size() >= Math.min(window, CHUNK_EXTENTS);
     }
 
     private Lookup<Optional<Piece>> firstPiece(BucketHead head, long from, long to, long timestampMs) {

@@ -175,7 +175,10 @@ final class Downloads {
         Task task;
         synchronized (this) {
             task = tasks.remove(job.key());
-            succeededNanos = platform.monotonicNanos();
+            // An occasional lookup must not hide that the extents get no room.
+            if (job.bytes() > 0 || !lookups.isEmpty()) {
+                succeededNanos = platform.monotonicNanos();
+            }
             downloadedBytes += job.bytes();
         }
         failures.onSuccess(job.partition(), job.key());

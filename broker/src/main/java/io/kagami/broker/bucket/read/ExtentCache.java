@@ -56,8 +56,8 @@ final class ExtentCache {
         final boolean isReadAhead;
         CachedExtent extent;
 
-        /** Whether the whole read-ahead from here has begun. */
-        volatile boolean hasFullWindow;
+        /** Whether its further reads need not start downloads. */
+        volatile boolean hasReadAhead;
 
         private final Key key;
         private final int bytes;
@@ -165,7 +165,8 @@ final class ExtentCache {
         int bytes = piece.extent().sizeInBytes();
         CacheDirectory directory = roomiest();
         long diskLimit = diskLimit(directory);
-        boolean onDisk = bytes >= FILE_BYTES_MIN
+        boolean isMemoryLeased = memory.heldBytes + bytes > 2 * Math.max(bytes, limits.memoryBytes());
+        boolean onDisk = (bytes >= FILE_BYTES_MIN || isMemoryLeased)
                 && diskLimit >= 2L * bytes
                 && directory.room() >= 4L * bytes
                 && disk.held < 2 * FILES_MAX;

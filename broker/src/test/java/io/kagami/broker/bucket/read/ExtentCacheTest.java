@@ -158,6 +158,20 @@ class ExtentCacheTest {
     }
 
     @Test
+    void smallExtentsGoToTheDiskWhenUnsentResponsesHoldTheMemory() throws Exception {
+        open(root, -1, 10_000);
+        for (long offset = END; offset < END + 4; offset++) {
+            stored.addChunk(List.of(StoredLog.batch(offset, 0, 9_000)), offset + 1, 1);
+        }
+        List<RemoteLog.Slice> unsent = LongStream.range(END, END + 4)
+                .mapToObj(offset ->
+                        await(() -> log.read(offset, END + 4, END + 4, 1)).orElseThrow())
+                .toList();
+        assertThat(reads.statistics().cacheBytes()).isEqualTo(2L * unsent.get(0).sizeInBytes());
+        unsent.forEach(LogSlice::close);
+    }
+
+    @Test
     void itGivesWayToTheLogsAndContinuesOnAFullDisk() throws Exception {
         open(root, -1, 2 * EXTENT_BYTES);
         assertThat(consume()).isPositive();
