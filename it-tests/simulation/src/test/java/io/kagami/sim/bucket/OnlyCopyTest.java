@@ -1,0 +1,129 @@
+package io.kagami.sim.bucket;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.broker.ConfigFault;
+import io.kagami.broker.bucket.format.PointKey;
+import io.kagami.broker.bucket.format.Points;
+import io.kagami.broker.metadata.core.BucketState;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.fault.MajorityLoss;
+import io.kagami.sim.world.Node;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Nothing abandons a bucket that has the only copy of some records. */
+class OnlyCopyTest {
+    private static BucketState state(OffloadWorld tiered) {
+        return tiered.world.image().bucket();
+    }
+
+    private static boolean isPinned(OffloadWorld tiered) {
+        return tiered.bucket.keys().stream()
+                .anyMatch(key -> key.startsWith(
+                        "pins/" + Points.inheritedPinName(state(tiered).prefix())));
+    }
+
+    private static int run(OffloadWorld tiered, String machine, String subcommand, String... options) {
+        return new Recovered(tiered.world, machine, tiered.settings)
+                .run(subcommand, options)
+                .exitCode();
+    }
+
+    /** The old prefix is pinned until the cluster has copied its chunks, and is not needed afterwards. */
+    private static void assertInherits(OffloadWorld tiered, String oldPrefix) {
+        tiered.mirror.await("a new prefix", () -> !state(tiered).prefix().equals(oldPrefix));
+        assertThat(isPinned(tiered)).isTrue();
+        assertThat(run(
+                        tiered,
+                        "admin",
+                        "pin",
+                        Points.inheritedPinName(state(tiered).prefix()),
+                        "--off"))
+                .isEqualTo(1);
+        tiered.mirror.await("the release of the pin", () -> !isPinned(tiered));
+        tiered.bucket.objects.keySet().removeIf(key -> key.startsWith(oldPrefix));
+        tiered.assertReadable(tiered.mirror.applications);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "file:/other"})
+    void aNodeDoesNotStartWithAnotherUrl(String url) {
+        OffloadWorld.simulate(3, tiered -> {
+            Node node = tiered.world.node(1);
+            node.stop().join();
+            node.settings().putAll(Map.of("bucket.url", url, "remote.log.storage.system.enable", "false"));
+            node.expectFailure(failure -> Causes.of(failure) instanceof ConfigFault);
+            node.start();
+            tiered.mirror.await("the refusal", () -> !node.running());
+            node.settings().putAll(tiered.settings);
+            node.start();
+            tiered.mirror.await("the start", node::ready);
+            tiered.assertReadable(tiered.mirror.applications);
+        });
+    }
+
+    @Test
+    void aForkInheritsTheOffloadedChunks() {
+        OffloadWorld.simulate(3, tiered -> {
+            PointKey own = tiered.bucket.awaitPoint();
+            tiered.bucket.objects.put(
+                    new PointKey(own.prefix(), own.round() + 1_000, own.timeMs(), 7, true).path(),
+                    tiered.bucket.objects.get(own.path()));
+            assertInherits(tiered, own.prefix());
+        });
+    }
+
+    @Test
+    void aRecoveredQuorumInheritsTheOffloadedChunks() {
+        OffloadWorld.simulate(3, tiered -> {
+            String prefix = state(tiered).prefix();
+            MajorityLoss.recoverOn(tiered.world, tiered.world.node(1));
+            assertInherits(tiered, prefix);
+        });
+    }
+
+    @Test
+    void nothingIsWrittenToAnEmptyBucketOfTheSameName() {
+        Map<String, String> s3 = Map.of(
+                "bucket.url",
+                "s3://bucket",
+                "bucket.endpoint",
+                "http://127.0.0.1:22000",
+                "bucket.credentials",
+                "/etc/keys");
+        OffloadWorld.simulate(3, s3, tiered -> {
+            tiered.mirror.run(20_000);
+            String prefix = tiered.bucket.awaitPoint().prefix();
+            Map<String, SimBucket.Stored> elsewhere = new TreeMap<>(tiered.bucket.objects);
+            tiered.bucket.objects.clear();
+            tiered.world.sleep(20_000);
+            assertThat(state(tiered).progress().causes())
+                    .anyMatch(cause -> cause.is(StatusCode.BUCKET_LACKS_OFFLOADED));
+            assertThat(tiered.bucket.keys()).isEmpty();
+            tiered.bucket.objects.putAll(elsewhere);
+            assertThat(tiered.bucket.awaitPoint().prefix()).isEqualTo(prefix);
+            tiered.assertReadable(tiered.mirror.applications);
+        });
+    }
+
+    @Test
+    void theBackupOfAStoppedClusterIsDeletedOnlyWithTheLossAccepted() {
+        OffloadWorld.simulate(1, tiered -> {
+            String prefix = state(tiered).prefix();
+            tiered.world.node(1).stop().join();
+            tiered.world.sleep(120_000);
+            List<String> keys = tiered.bucket.keys();
+            assertThat(run(tiered, "first", "delete", prefix, "--yes")).isEqualTo(1);
+            assertThat(tiered.bucket.keys()).isEqualTo(keys);
+            assertThat(run(tiered, "second", "delete", prefix, "--yes", "--accept-loss"))
+                    .isZero();
+            assertThat(tiered.bucket.keys()).isEmpty();
+        });
+    }
+}
