@@ -618,7 +618,7 @@ public enum StatusCode {
             "bucket.url cannot be changed or removed, because {url} has the only copy of records of {topics}",
             Remedy.KEEP_BUCKET_URL),
     BUCKET_LACKS_OFFLOADED(
-            "{url} has none of the objects with the offloaded records of {topics}, so the backup waits",
+            "{url} has neither the points nor the offloaded records of {topics}, so the backup waits",
             Remedy.RESTORE_BUCKET),
     LEADER_AWAITS_BUCKET(
             "the leader must rebuild its log from the offloaded records, and serves no client until it can read them: {reason}",

@@ -15,17 +15,18 @@ import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 
 /** What a cluster must observe while its bucket has the only copy of some records. */
 public final class OnlyCopy {
+    private static final int SAMPLES = 20;
+
     private OnlyCopy() {}
 
     /** Why a broker must not have this {@code bucket.url}, which is empty if it is unset. */
@@ -52,25 +53,33 @@ public final class OnlyCopy {
         return found;
     }
 
-    /** Whether the store has any object under the prefixes of the offloaded chunks. Another server's bucket of the same name has none. */
+    /** By storing this object, an operator confirms that an empty bucket is the right one. */
+    static String emptiedMarker(BucketState bucket) {
+        return bucket.prefix() + "/emptied";
+    }
+
+    /** Whether the store is the one that the heads describe, and not a bare mount point or another server's bucket of the same name. */
     static boolean isIn(ObjectStore store, BucketState bucket) throws BucketException {
-        Set<String> prefixes = new TreeSet<>();
-        for (BucketHead head : offloaded(bucket.heads()).values()) {
-            head.chunks()
-                    .pages()
-                    .forEach(page -> prefixes.add(page.copies().get(0).prefix()));
-            head.chunks()
-                    .recent()
-                    .forEach(chunk -> prefixes.add(chunk.object().key().prefix()));
+        Stream<String> samples = offloaded(bucket.heads()).values().stream()
+                .limit(SAMPLES)
+                .map(BucketHead::chunks)
+                .map(chunks -> chunks.pages().isEmpty()
+                        ? chunks.recent().get(0).object().key()
+                        : chunks.pages().get(0).copies().get(0))
+                .map(ObjectKey::path);
+        for (String key :
+                Stream.concat(samples, Stream.of(emptiedMarker(bucket))).toList()) {
+            try {
+                store.read(key, 0, ByteBuffer.allocate(1));
+                return true;
+            } catch (BucketException e) {
+                // An empty marker counts as damaged.
+                if (e.requireLoss().kind() != BucketException.Kind.MISSING) {
+                    return true;
+                }
+            }
         }
-        AtomicBoolean found = new AtomicBoolean(prefixes.isEmpty());
-        for (String prefix : prefixes) {
-            store.list(ObjectKey.directory(prefix), "", entry -> {
-                found.set(true);
-                return false;
-            });
-        }
-        return found.get();
+        return false;
     }
 
     /**
@@ -88,10 +97,8 @@ public final class OnlyCopy {
             try {
                 newest = points.read(keys.get(i));
             } catch (BucketException e) {
-                if (e.isLoss()) {
-                    continue;
-                }
-                throw e;
+                e.requireLoss();
+                continue;
             }
             evictedEnds.forEach((id, end) -> {
                 BucketHead known = image.bucket().head(id);

@@ -56,4 +56,12 @@ public final class BucketException extends IOException {
     public boolean isLoss() {
         return kind == Kind.MISSING || kind == Kind.DAMAGED;
     }
+
+    /** Throws this failure unless it {@link #isLoss}. */
+    public BucketException requireLoss() throws BucketException {
+        if (!isLoss()) {
+            throw this;
+        }
+        return this;
+    }
 }

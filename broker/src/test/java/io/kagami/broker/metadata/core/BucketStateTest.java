@@ -196,9 +196,12 @@ class BucketStateTest {
     }
 
     @Test
-    void aRecoveredQuorumHasNoPrefix() {
+    void aRecoveredQuorumClaimsNoPointAndUploadsItsLogsAgain() {
         Recovery recovery = new Recovery(cluster.state(), 1, Set.of(1), id -> Recovery.Copy.COMPLETE);
-        assertThat(recovery.result(1000, Uuid.ONE_UUID, 0).bucket()).isEqualTo(BucketState.NONE);
+        BucketState recovered = recovery.result(1000, Uuid.ONE_UUID, 0).bucket();
+        assertThat(recovered.heads()).isEmpty();
+        assertThat(recovered.claims()).isEmpty();
+        assertThat(recovered.progress().completeMs()).isEqualTo(-1);
     }
 
     @Test

@@ -126,4 +126,18 @@ class OnlyCopyTest {
             assertThat(tiered.bucket.keys()).isEmpty();
         });
     }
+
+    @Test
+    void anEmptiedBucketIsFilledFromTheSourceOnceThatIsConfirmed() {
+        OffloadWorld.simulate(3, tiered -> {
+            PointKey point = tiered.bucket.awaitPoint();
+            SimBucket.Stored any = tiered.bucket.objects.get(point.path());
+            tiered.bucket.objects.clear();
+            tiered.world.sleep(20_000);
+            assertThat(state(tiered).prefix()).isEqualTo(point.prefix());
+            tiered.bucket.objects.put(point.prefix() + "/emptied", any);
+            tiered.assertReadable(tiered.mirror.applications);
+            assertThat(tiered.mirror.ledger()).isEmpty();
+        });
+    }
 }
