@@ -161,6 +161,8 @@ public enum Remedy {
     KEEP_BUCKET_URL(
             "Start the node with that URL. To leave the bucket, first turn offloading off as in docs/operate/tiered-storage.md, and wait for the download"),
     RESTORE_BUCKET(
+            "Check bucket.endpoint or the mount, and bring the objects back from their versions if they are missing"),
+    CONFIRM_EMPTIED(
             "Check bucket.endpoint or the mount, and bring the objects back from their versions. If they are gone for good, store a small object named {marker} there, which starts their repair"),
     ALIGN_BUCKET_URL(
             "Give all brokers the same bucket.url. The backup moves when most of them have a new one, and ends when none has any"),

@@ -619,7 +619,7 @@ public enum StatusCode {
             Remedy.KEEP_BUCKET_URL),
     BUCKET_LACKS_OFFLOADED(
             "{url} has neither the points nor the offloaded records of {topics}, so the backup waits",
-            Remedy.RESTORE_BUCKET),
+            Remedy.CONFIRM_EMPTIED),
     LEADER_AWAITS_BUCKET(
             "the leader must rebuild its log from the offloaded records, and serves no client until it can read them: {reason}",
             Remedy.RESTORE_BUCKET),

@@ -76,7 +76,7 @@ public record Companions(ObjectStore store, List<Points.Pin> pins) {
             });
             return Optional.empty();
         } catch (BucketException e) {
-            return Optional.of(References.requireLoss(e));
+            return Optional.of(e.requireLoss());
         }
     }
 

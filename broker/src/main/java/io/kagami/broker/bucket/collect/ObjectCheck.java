@@ -49,7 +49,7 @@ final class ObjectCheck {
             Point point = Point.load(store, path);
             findMissing(store, point.key().prefix(), point.heads(), fault -> first.compareAndSet(null, fault.cause()));
         } catch (BucketException e) {
-            first.set(References.requireLoss(e));
+            first.set(e.requireLoss());
         }
         return Optional.ofNullable(first.get());
     }
@@ -99,7 +99,7 @@ final class ObjectCheck {
                 try {
                     ChunkPages.readCopy(store, copy);
                 } catch (BucketException e) {
-                    listener.onLostCopy(page, new Fault(use, copy, References.requireLoss(e)));
+                    listener.onLostCopy(page, new Fault(use, copy, e.requireLoss()));
                 }
             }
         }
@@ -118,7 +118,7 @@ final class ObjectCheck {
                     reader.pieces(use.partition(), new ChunkRef(object, use.startOffset(), use.endOffset(), -1))
                             .forEach(piece -> pieces.put(piece, use));
                 } catch (BucketException e) {
-                    onUnreadable(new Fault(use, object.key(), References.requireLoss(e)));
+                    onUnreadable(new Fault(use, object.key(), e.requireLoss()));
                 }
             }
             List<BucketReader.Piece> adjacent = new ArrayList<>();
@@ -159,7 +159,7 @@ final class ObjectCheck {
                     piece.batchesIn(bytes.slice(
                             piece.extent().position() - start, piece.extent().sizeInBytes()));
                 } catch (BucketException e) {
-                    onUnreadable(new Fault(uses.get(piece), key, References.requireLoss(e)));
+                    onUnreadable(new Fault(uses.get(piece), key, e.requireLoss()));
                 }
             }
             listener.onRead(adjacent.get(adjacent.size() - 1).endOffset(), bytes.capacity());

@@ -67,7 +67,7 @@ final class References {
             try {
                 listed = ChunkPages.read(store, page);
             } catch (BucketException e) {
-                visitor.onUnreadable(new Fault(use, page.copies().get(0), requireLoss(e)));
+                visitor.onUnreadable(new Fault(use, page.copies().get(0), e.requireLoss()));
                 continue;
             }
             visitor.onPage(use, page);
@@ -106,7 +106,7 @@ final class References {
         try {
             directory = new BucketReader(store).directory(pack);
         } catch (BucketException e) {
-            BucketException loss = requireLoss(e);
+            BucketException loss = e.requireLoss();
             for (Use tail : tails) {
                 visitor.onUnreadable(new Fault(tail, pack.key(), loss));
             }
@@ -134,13 +134,5 @@ final class References {
             }
         }
         visitor.onBatches(pack, uses);
-    }
-
-    /** Throws the failure if the bucket is at fault, and not one object. */
-    static BucketException requireLoss(BucketException failure) throws BucketException {
-        if (!failure.isLoss()) {
-            throw failure;
-        }
-        return failure;
     }
 }

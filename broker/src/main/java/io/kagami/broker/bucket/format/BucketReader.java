@@ -56,9 +56,7 @@ public final class BucketReader {
     public record Loss(long startOffset, long endOffset, BucketException cause) {
         /** Throws the failure if it is the bucket's, and not an object's. */
         public static Loss of(long from, long to, BucketException cause) throws BucketException {
-            if (!cause.isLoss()) {
-                throw cause;
-            }
+            cause.requireLoss();
             return new Loss(from, to, cause);
         }
     }

@@ -60,9 +60,7 @@ public final class ChunkPages {
             }
         } catch (BucketException e) {
             // A lost page stays in the list, so that the audit has its range uploaded again.
-            if (!e.isLoss()) {
-                throw e;
-            }
+            e.requireLoss();
         }
         for (int from = 0; from < loose.size(); from += PAGE_CHUNKS) {
             pages.add(write(store, loose.subList(from, Math.min(loose.size(), from + PAGE_CHUNKS)), prefix, round));

@@ -124,9 +124,7 @@ public record Points(ObjectStore store) {
      * @param prefix the cluster's, which an inherited object does not have
      */
     public void confirmLoss(String prefix, BucketException failure) throws BucketException {
-        if (!failure.isLoss()) {
-            throw failure;
-        }
+        failure.requireLoss();
         if (failure.kind() == BucketException.Kind.MISSING
                 && !hasAny(PointKey.directory(prefix))
                 && !hasAny(PINS + "/" + inheritedPinName(prefix) + "/")) {

@@ -93,7 +93,7 @@ public final class Substitutes {
                         }
                     });
                 } catch (BucketException e) {
-                    requireLoss(e);
+                    e.requireLoss();
                 }
             }
         }
@@ -146,16 +146,10 @@ public final class Substitutes {
             try {
                 cache.put(key, points.read(key).heads());
             } catch (BucketException e) {
-                requireLoss(e);
+                e.requireLoss();
                 cache.put(key, Map.of());
             }
         }
         return cache.get(key);
-    }
-
-    private static void requireLoss(BucketException failure) throws BucketException {
-        if (!failure.isLoss()) {
-            throw failure;
-        }
     }
 }

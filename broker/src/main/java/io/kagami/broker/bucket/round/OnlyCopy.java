@@ -54,13 +54,13 @@ public final class OnlyCopy {
     }
 
     /** By storing this object, an operator confirms that an empty bucket is the right one. */
-    static String emptiedMarker(BucketState bucket) {
-        return bucket.prefix() + "/emptied";
+    static String emptiedMarker(ClusterImage image) {
+        return image.clusterId() + ".emptied";
     }
 
     /** Whether the store is the one that the heads describe, and not a bare mount point or another server's bucket of the same name. */
-    static boolean isIn(ObjectStore store, BucketState bucket) throws BucketException {
-        Stream<String> samples = offloaded(bucket.heads()).values().stream()
+    static boolean isIn(ObjectStore store, ClusterImage image) throws BucketException {
+        Stream<String> samples = offloaded(image.bucket().heads()).values().stream()
                 .limit(SAMPLES)
                 .map(BucketHead::chunks)
                 .map(chunks -> chunks.pages().isEmpty()
@@ -68,7 +68,7 @@ public final class OnlyCopy {
                         : chunks.pages().get(0).copies().get(0))
                 .map(ObjectKey::path);
         for (String key :
-                Stream.concat(samples, Stream.of(emptiedMarker(bucket))).toList()) {
+                Stream.concat(samples, Stream.of(emptiedMarker(image))).toList()) {
             try {
                 store.read(key, 0, ByteBuffer.allocate(1));
                 return true;

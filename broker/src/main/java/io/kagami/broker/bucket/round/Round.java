@@ -188,16 +188,18 @@ final class Round {
 
     private Ownership inspect(BucketState bucket) throws Failed, InterruptedException {
         Ownership ownership = await(access.send(BucketAccess.READ_TIMEOUT_MS, store -> Ownership.of(store, bucket)));
-        if (ownership.lost().isPresent() && ownership.newest().isEmpty() && isDirectory() && !bucket.hasOffloaded()) {
+        if (ownership.lost().isPresent()
+                && ownership.newest().isEmpty()
+                && isDirectory()
+                && !image.bucket().hasOffloaded()) {
             // A bare mount point looks the same, and a backup on the local disk would protect nothing.
             throw new Failed(StatusCode.BACKUP_DIRECTORY_EMPTY.of(bucket.url()));
         }
         if (ownership.newest().isEmpty()
-                && bucket.hasOffloaded()
-                && !await(access.send(BucketAccess.READ_TIMEOUT_MS, store -> OnlyCopy.isIn(store, bucket)))) {
-            throw new Failed(StatusCode.BUCKET_LACKS_OFFLOADED
-                    .of(bucket.url(), OnlyCopy.topics(image, bucket.heads()))
-                    .with("marker", OnlyCopy.emptiedMarker(bucket)));
+                && image.bucket().hasOffloaded()
+                && !await(access.send(BucketAccess.READ_TIMEOUT_MS, store -> OnlyCopy.isIn(store, image)))) {
+            throw new Failed(StatusCode.BUCKET_LACKS_OFFLOADED.of(
+                    bucket.url(), OnlyCopy.topics(image, bucket.heads()), OnlyCopy.emptiedMarker(image)));
         }
         return ownership;
     }

@@ -85,9 +85,7 @@ final class ChunkChain {
                     return ChunkPrefixes.below(reader, log.id(), chunk, offset).producersAfter();
                 }
             } catch (BucketException e) {
-                if (!e.isLoss()) {
-                    throw e;
-                }
+                e.requireLoss();
             }
         }
         return RangeRead.onView(log, local -> local.producersAt(offset)).orElseGet(ChunkSummary::noProducers);

@@ -94,9 +94,7 @@ record HeadComparison(BackupSource log, BucketHead head, BucketReader bucket, La
                     }
                 }
             } catch (BucketException e) {
-                if (!e.isLoss()) {
-                    throw e;
-                }
+                e.requireLoss();
             }
         }
         return LastBatch.UNKNOWN;

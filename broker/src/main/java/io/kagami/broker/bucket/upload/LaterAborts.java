@@ -47,9 +47,7 @@ final class LaterAborts {
                                 abort.lastOffset() >= chunk.startOffset() && abort.lastOffset() < chunk.endOffset())
                         .forEach(known::add);
             } catch (BucketException e) {
-                if (!e.isLoss()) {
-                    throw e;
-                }
+                e.requireLoss();
                 unknownFrom = Math.min(unknownFrom, chunk.abortedFrom());
             }
         }

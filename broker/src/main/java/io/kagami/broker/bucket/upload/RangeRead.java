@@ -128,9 +128,7 @@ final class RangeRead {
             ByteBuffer batches = bucket.read(piece);
             add(arena.take(batches.remaining()).put(batches).flip(), end);
         } catch (BucketException e) {
-            if (!e.isLoss()) {
-                throw e;
-            }
+            e.requireLoss();
         }
         return end;
     }

@@ -21,8 +21,8 @@ public record FullDisks(List<Disk> disks) {
     public static final FullDisks NONE = new FullDisks(List.of());
 
     public static final String REMEDY =
-            "Free space with kafka-delete-records.sh, which also works on mirror topics while a disk is full,"
-                    + " delete topics or enlarge the disk. Writes and mirroring resume automatically";
+            "Enlarge the disk, or let its topics offload to a working bucket. Otherwise delete topics, or use"
+                    + " kafka-delete-records.sh, which also works on mirror topics while a disk is full. Writes and mirroring resume automatically";
 
     private static final int NAMED_MAX = 5;
 

@@ -149,9 +149,7 @@ final class LazyLogs {
                                 chunks.get(intact - 1).endOffset())
                         .filter(prefix -> prefix.range().maxTimestampMs() >= 0);
             } catch (BucketException e) {
-                if (!e.isLoss()) {
-                    throw e;
-                }
+                e.requireLoss();
             }
         }
         return Optional.empty();

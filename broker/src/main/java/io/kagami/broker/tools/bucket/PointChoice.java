@@ -121,9 +121,7 @@ record PointChoice(Point point, Optional<PointKey> lastComplete) {
                 }
                 readable = readable == null ? point : readable;
             } catch (BucketException e) {
-                if (!e.isLoss()) {
-                    throw e;
-                }
+                e.requireLoss();
                 session.err().println("Skipping a point: " + e.getMessage());
             }
         }

@@ -115,9 +115,7 @@ final class VerifyCommand implements BucketCommand.Subcommand {
                             ? State.INTACT
                             : found.stream().allMatch(Damage::substituted) ? State.SUBSTITUTED : State.DAMAGED);
         } catch (BucketException e) {
-            if (!e.isLoss()) {
-                throw e;
-            }
+            e.requireLoss();
             if (e.kind() == BucketException.Kind.DAMAGED) {
                 states.put(key, State.DAMAGED);
                 add(

@@ -135,7 +135,7 @@ class OnlyCopyTest {
             tiered.bucket.objects.clear();
             tiered.world.sleep(20_000);
             assertThat(state(tiered).prefix()).isEqualTo(point.prefix());
-            tiered.bucket.objects.put(point.prefix() + "/emptied", any);
+            tiered.bucket.objects.put(tiered.world.image().clusterId() + ".emptied", any);
             tiered.assertReadable(tiered.mirror.applications);
             assertThat(tiered.mirror.ledger()).isEmpty();
         });
