@@ -251,8 +251,11 @@ public final class DeletionReview implements DeletionCheck {
             if (!mirror.config().salvage()) {
                 return CompletableFuture.completedFuture(Optional.empty());
             }
+            // A hold needs an operator, so a brief failure of the bucket must not cause one.
             return flow.retry(PATIENCE_MS, this::requireStable)
-                    .thenCompose(stable -> flow.on(mirror.local().salvage(id, startOffset, endOffset)));
+                    .thenCompose(
+                            stable -> flow.retry(view().isLocalFrom(startOffset) ? 0 : PATIENCE_MS, () -> mirror.local()
+                                    .salvage(id, startOffset, endOffset)));
         }
 
         private CompletableFuture<Void> requireStable() {

@@ -10,18 +10,19 @@ import io.kagami.sim.fault.Health;
 import io.kagami.sim.mirror.Applications;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.Operator;
+import io.kagami.sim.runtime.Threshold;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.IsolationLevel;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The bucket is down when the source is lost, and has the only copy of the topic's history. */
+/** The bucket is down, and has the only copy of the topic's history. */
 class BucketOutageTest {
     private static final long FAILOVER_MS = 10_000;
 
     @ParameterizedTest
     @CsvSource({"1, HANG, false", "3, OUTAGE, true", "3, HANG, true"})
-    void onlyReadersOfHistoryWait(int nodes, SimBucket.Result outage, boolean restarts) {
+    void afterAFailoverOnlyReadersOfHistoryWait(int nodes, SimBucket.Result outage, boolean restarts) {
         OffloadWorld.simulate(nodes, offloading -> {
             MirrorWorld mirror = offloading.mirror;
             Applications applications = mirror.applications;
@@ -60,6 +61,27 @@ class BucketOutageTest {
             offloading.setBucket(SimBucket.Result.SUCCESS);
             history.join();
             assertThat(mirror.ledger()).isEmpty();
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10000, false", "120000, true"})
+    void onlyALongOutageTurnsASalvageIntoAHold(long outageMs, boolean held) {
+        OffloadWorld.simulate(1, offloading -> {
+            MirrorWorld mirror = offloading.mirror;
+            offloading.world.scheduler().hooks().lower(Threshold.DOWNLOAD_BYTES_MAX, 0);
+            mirror.source.groups.commit("behind", TOPIC, 0, 5, -1);
+            long endMs = mirror.nowMs() + outageMs;
+            offloading.bucket.faults = call -> SimBucket.isPin(call.key()) && mirror.nowMs() < endMs
+                    ? SimBucket.Result.THROTTLED
+                    : SimBucket.Result.SUCCESS;
+            offloading.source.trim(40);
+            mirror.run(outageMs + 5_000);
+
+            assertThat(mirror.log(TOPIC, 0).start()).isEqualTo(held ? 0 : 40);
+            assertThat(mirror.ledger())
+                    .extracting(entry -> entry.salvaged() == null)
+                    .containsExactly(held);
         });
     }
 }
