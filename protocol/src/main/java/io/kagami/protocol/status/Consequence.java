@@ -47,6 +47,7 @@ public enum Consequence {
             case COPY_DEFECT,
                     DAMAGE_PENDING,
                     DAMAGE_LOST,
+                    OFFLOADED_OBJECT_LOST,
                     CUT_LOSES,
                     FROZEN_FAILOVER,
                     CUT_DISCARDS_MUCH,

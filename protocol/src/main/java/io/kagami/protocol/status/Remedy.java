@@ -153,6 +153,8 @@ public enum Remedy {
             "The repair is automatic. If it waits for a node, start it, reassign the partition without it, or repeat a blocked failover with --force."
                     + " If it waits for the source, start that or fail over"),
     ACKNOWLEDGE_LOSS("Review the loss with `kagami ledger`, and then add --acknowledge"),
+    BRING_OBJECT_BACK(
+            "`kagami ledger` names the object. Bring it back, for example from its versions, before you add --acknowledge. Otherwise that makes consumers skip those offsets for good"),
     REVIEW_RECOVERY_FILE(
             "Unless another replica or the source had these records, the file is their last copy. Review it, and then move it out of the log directory"),
     FIX_DISK_AND_SCRUB("Check the node's disk and its log, and then run `kagami storage scrub`"),

@@ -594,6 +594,9 @@ public enum StatusCode {
     DAMAGE_LOST(
             "offsets {firstOffset} to {lastOffset} are affected by damage of which no intact copy was found, so consumers miss records",
             Remedy.ACKNOWLEDGE_LOSS),
+    OFFLOADED_OBJECT_LOST(
+            "the object with offsets {firstOffset} to {lastOffset} was lost and no other copy was found, so consumers wait there unless it is back",
+            Remedy.BRING_OBJECT_BACK),
     DAMAGE_REPAIRED("damage was found and repaired (segments: {count})"),
     RECOVERY_SALVAGED(
             "recovery truncated a log at a torn or damaged write, and saved the bytes after it in {file}",
@@ -668,7 +671,7 @@ public enum StatusCode {
     BUCKET_THROTTLED("the bucket throttles requests: {reason}", Remedy.REDUCE_BUCKET_LOAD),
     BUCKET_UNAVAILABLE("the bucket is unavailable: {reason}", Remedy.CHECK_BUCKET),
     BUCKET_MISCONFIGURED("the bucket cannot be used as it is configured: {reason}", Remedy.CORRECT_BUCKET),
-    BUCKET_READS_FAIL("the readers of {partition} wait for records in the bucket: {reason}", Remedy.CHECK_BUCKET),
+    BUCKET_READS_FAIL("the readers of {partition} wait for records in the bucket: {reason}", Remedy.RESTORE_BUCKET),
     BUCKET_OBJECT_MISSING("the bucket lacks the object {key}"),
     BUCKET_OBJECT_DAMAGED("an object in the bucket is damaged: {reason}"),
     BUCKET_OBJECT_UNSUPPORTED("a later release has written the object {key}", Remedy.UPGRADE_NODE),

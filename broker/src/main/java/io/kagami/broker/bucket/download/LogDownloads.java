@@ -185,7 +185,8 @@ public final class LogDownloads implements AutoCloseable {
             Notice notice = group.getKey() == StatusCode.BUCKET_DOWNLOAD_FAILED
                     ? group.getKey().of(size, topics, reason)
                     : group.getKey().of(size, topics);
-            findings.add(NodeFinding.ofNode(Severity.WARNING, FindingKind.BACKUP, notice));
+            findings.add(NodeFinding.ofNode(
+                    Severity.WARNING, FindingKind.BACKUP, notice.with(Notice.NODE, cluster.nodeId())));
         }
         return findings;
     }

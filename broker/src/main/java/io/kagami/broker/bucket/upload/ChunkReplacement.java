@@ -220,7 +220,15 @@ final class ChunkReplacement {
         }
         ChunkSummary.Builder summary = object.summary(log.view().epochs(), producers);
         summary.widen(aborts.known());
-        return store(object, summary.build(), to, placeholders);
+        Result stored = store(object, summary.build(), to, placeholders);
+        LOG.info(
+                "Replaced the lost object with offsets {} to {} of {}-{} by {}",
+                from,
+                to - 1,
+                log.topic(),
+                log.id().partition(),
+                placeholders.any() ? "placeholders" : "other copies");
+        return stored;
     }
 
     private Result store(ObjectBuilder object, ChunkSummary summary, long to, OffsetRanges placeholders)

@@ -57,7 +57,7 @@ public final class KnownDamage {
         return ledger.proposeLoss(
                 entry(
                         lost,
-                        object.round(),
+                        -object.round(),
                         "the bucket has lost the object " + object.path()
                                 + " and no other copy was found; consumers wait until it is restored, and skip these offsets if this entry is acknowledged first"));
     }
@@ -112,7 +112,7 @@ public final class KnownDamage {
         return FindingKind.DAMAGE.of(
                 Severity.ERROR,
                 loss.topic(),
-                StatusCode.DAMAGE_LOST
+                (loss.mark() < 0 ? StatusCode.OFFLOADED_OBJECT_LOST : StatusCode.DAMAGE_LOST)
                         .of(loss.firstOffset(), loss.lastOffset())
                         .with("partition", loss.partition())
                         .with(Notice.SUBJECTS, loss.topic() + "-" + loss.partition()));

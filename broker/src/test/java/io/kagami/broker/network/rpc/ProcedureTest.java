@@ -71,7 +71,7 @@ class ProcedureTest {
             case "Map" -> Map.of(inner[0], inner[1]);
             case "Optional" -> Optional.of(inner[0]);
             case "Void" -> null;
-            case "boolean" -> true;
+            case "boolean", "Boolean" -> true;
             case "short" -> (short) next;
             case "int", "Integer" -> next;
             case "long", "Long" -> (long) next;

@@ -160,7 +160,7 @@ class OffloadRepairTest {
             mirror.failOver(TOPIC, 0).start();
             mirror.run(10_000);
             Records records = mirror.applications.records;
-            assertThat(reports(site, StatusCode.DAMAGE_LOST)).isTrue();
+            assertThat(reports(site, StatusCode.OFFLOADED_OBJECT_LOST)).isTrue();
             assertThatThrownBy(() -> records.consume(PARTITION, 0, site.source.end))
                     .isInstanceOf(RequestFailed.class);
             assertThat(site.head().facts().lost().any()).isFalse();

@@ -53,7 +53,7 @@ public record LedgerEntry(
         REPLICA_DIFFERS,
         /** Of an entry before it: that finding no longer applies. */
         REPAIRED,
-        /** Stored batches were damaged, and no intact copy was found. The mark counts the earlier losses of the same offsets, or is the round of a lost object. */
+        /** Stored batches were damaged, and no intact copy was found. The mark counts the earlier losses of the same offsets, or is the negated round of a lost object. */
         DAMAGED,
         /** The source deleted records of a compacted topic, or that a group may not have read. The mark is the end offset, or its complement if the salvage failed. */
         UNREAD_DELETED,
