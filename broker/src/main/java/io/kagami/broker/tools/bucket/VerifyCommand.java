@@ -5,6 +5,7 @@ import io.kagami.broker.bucket.collect.Verification.Damage;
 import io.kagami.broker.bucket.format.Point;
 import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.format.PointState;
+import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.metadata.core.ObjectKey;
@@ -53,6 +54,9 @@ final class VerifyCommand implements BucketCommand.Subcommand {
     private Report report;
 
     private final Map<PointKey, State> states = new LinkedHashMap<>();
+    /** By name, those that keep only records. */
+    private final Map<String, State> pins = new LinkedHashMap<>();
+
     private final Map<String, LostObject> lost = new LinkedHashMap<>();
     private final Map<Uuid, String> topicNames = new HashMap<>();
 
@@ -73,21 +77,34 @@ final class VerifyCommand implements BucketCommand.Subcommand {
         try (Progress progress = session.progress("Verified", bytes);
                 Verification verification = new Verification(session.store(), progress::add)) {
             for (PointKey key : keys) {
-                verify(session, verification, key);
+                verify(session, verification, key).ifPresent(state -> states.put(key, state));
+            }
+            if (chosen.isEmpty()) {
+                verifyPins(session, prefix, progress);
             }
         }
         Optional<PointKey> newest =
                 states.keySet().stream().filter(this::isRecoverable).reduce((older, newer) -> newer);
-        boolean passed = newest.isPresent() && !states.containsValue(State.DAMAGED);
+        boolean passed =
+                newest.isPresent() && !states.containsValue(State.DAMAGED) && !pins.containsValue(State.DAMAGED);
         report.print(
                 out,
                 Report.object(
-                        "cluster", prefix,
-                        "passed", passed,
-                        "newestRecoverable", newest.map(Report::json).orElse(null),
+                        "cluster",
+                        prefix,
+                        "passed",
+                        passed,
+                        "newestRecoverable",
+                        newest.map(Report::json).orElse(null),
+                        "pins",
+                        pins.keySet().stream()
+                                .map(name -> Report.object(
+                                        "name", name, "state", pins.get(name).name()))
+                                .toList(),
                         "lostObjects",
-                                lost.values().stream().map(LostObject::json).toList(),
-                        "points", states.keySet().stream().map(this::json).toList()),
+                        lost.values().stream().map(LostObject::json).toList(),
+                        "points",
+                        states.keySet().stream().map(this::json).toList()),
                 lines(prefix, newest, Report.gapless(keys, session.config().intervalMs())));
         return passed ? StorageTool.OK : StorageTool.FAILED;
     }
@@ -101,36 +118,46 @@ final class VerifyCommand implements BucketCommand.Subcommand {
         return bytes.get();
     }
 
+    private void verifyPins(BucketSession session, String prefix, Progress progress) throws IOException {
+        for (Points.Pin pin : session.points().pins(prefix)) {
+            if (!pin.hasMetadata()) {
+                try (Verification verification = new Verification(session.store(), progress::add)) {
+                    verify(session, verification, pin.point()).ifPresent(state -> pins.put(pin.name(), state));
+                }
+            }
+        }
+    }
+
     /** A point that expires meanwhile is left out, because its objects are being collected. */
-    private void verify(BucketSession session, Verification verification, PointKey key) throws IOException {
+    private Optional<State> verify(BucketSession session, Verification verification, PointKey key) throws IOException {
         try {
             List<Damage> found = verification.check(session.points().read(key));
             Point retained = found.isEmpty() ? null : session.points().read(key);
             for (Damage damage : found) {
                 add(damage, retained);
             }
-            states.put(
-                    key,
+            return Optional.of(
                     found.isEmpty()
                             ? State.INTACT
                             : found.stream().allMatch(Damage::substituted) ? State.SUBSTITUTED : State.DAMAGED);
         } catch (BucketException e) {
             e.requireLoss();
             if (e.kind() == BucketException.Kind.DAMAGED) {
-                states.put(key, State.DAMAGED);
                 add(
                         e.key(),
                         new LostObject(
                                 Report.object("key", e.key(), "fault", e.kind().name(), "substituted", false),
                                 Printable.text(e.getMessage()),
                                 false));
+                return Optional.of(State.DAMAGED);
             }
+            return Optional.empty();
         }
     }
 
     private void add(Damage damage, Point point) throws BucketException {
         Uuid id = damage.partition().topicId();
-        if (!topicNames.containsKey(id)) {
+        if (!topicNames.containsKey(id) && point.metadata().hasRemaining()) {
             PointState.withoutSecrets(point)
                     .topics()
                     .values()
@@ -187,6 +214,12 @@ final class VerifyCommand implements BucketCommand.Subcommand {
                 Report.runs(states.keySet(), gapless.and((older, newer) -> states.get(older) == states.get(newer)))
                         .stream()
                         .map(this::line)
+                        .toList());
+        addSome(
+                lines,
+                pins.keySet().stream()
+                        .sorted(Comparator.<String, State>comparing(pins::get).reversed())
+                        .map(name -> "  Pin " + Printable.of(name) + "  " + pins.get(name).text)
                         .toList());
         if (!lost.isEmpty()) {
             lines.add("Lost objects");

@@ -4,9 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.bucket.collect.StoredHistory;
 import io.kagami.broker.bucket.format.PointKey;
+import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.MemoryStore;
 import io.kagami.broker.bucket.store.ObjectStore;
+import io.kagami.broker.metadata.core.BucketHead;
+import io.kagami.broker.metadata.core.BucketState;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.Truncation;
 import io.kagami.protocol.JsonText;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -180,5 +185,23 @@ class UpkeepCommandsTest {
         assertThat(((Map<?, ?>) JsonText.read(run(0, "delete a.1 --yes --json"))).get("points"))
                 .isEqualTo(30L);
         assertThat(store.objects.keySet()).isEqualTo(foreign);
+    }
+
+    @Test
+    void verifyReadsThePinsOfSalvagedRecords() throws IOException {
+        history.run(3, true);
+        StoredHistory salvaged = new StoredHistory(store, "b.1");
+        salvaged.run(3, false);
+        Points points = new Points(store);
+        Map<PartitionId, BucketHead> heads =
+                new HashMap<>(points.read(points.list("b.1").get(2)).heads());
+        heads.replaceAll((id, head) -> head.truncated(new Truncation(head.endOffset(), 0), 99));
+        points.pinHeads(
+                Points.keptPinName("salvage"),
+                BucketState.inheriting(new BucketState.Target("", "a.1", 0, List.of()), Map.of(), 1_000),
+                heads);
+        assertThat(column(0, "verify --cluster a", "pins", "state")).containsExactly("INTACT");
+        store.objects.keySet().removeIf(key -> key.startsWith("b.1/"));
+        assertThat(column(1, "verify --cluster a", "pins", "state")).containsExactly("DAMAGED");
     }
 }
