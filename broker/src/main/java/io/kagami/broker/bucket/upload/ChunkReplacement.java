@@ -11,9 +11,9 @@ import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.bucket.upload.core.ReplacementPlan;
 import io.kagami.broker.metadata.core.BucketHead;
+import io.kagami.broker.metadata.core.ChunkList;
 import io.kagami.broker.metadata.core.ChunkRef;
 import io.kagami.broker.metadata.core.ObjectKey;
-import io.kagami.broker.metadata.core.ObjectRef;
 import io.kagami.broker.metadata.core.OffsetRanges;
 import io.kagami.broker.partition.BackupSource;
 import io.kagami.broker.storage.repair.OffloadRepair;
@@ -96,17 +96,15 @@ final class ChunkReplacement {
         return store(copy, reader.summary(chunk), to, head.facts().lost().within(from, to));
     }
 
-    /** A lost index page counts as one chunk that cannot be read. */
     private ChunkRef chunkAt(long offset) throws BucketException {
         try {
             return ChunkPrefixes.chunkAt(reader, log.id(), head, offset);
         } catch (BucketException e) {
-            return head.chunks().pages().stream()
+            ChunkList.Page lost = head.chunks().pages().stream()
                     .filter(page -> e.isLoss() && page.startOffset() <= offset && offset < page.endOffset())
                     .findFirst()
-                    .map(page -> new ChunkRef(
-                            new ObjectRef(page.copies().get(0), 0, 1), page.startOffset(), page.endOffset(), -1))
                     .orElseThrow(() -> e);
+            return new LostPage(points, reader, log.id(), head, lost).chunkAt(offset);
         }
     }
 
@@ -192,7 +190,7 @@ final class ChunkReplacement {
                 .join()) {
             return new Waiting(
                     to,
-                    "no copy of the object " + lost.path()
+                    "no verifiable copy of the object " + lost.path()
                             + " was found; restore it, or acknowledge the loss in the ledger to let consumers skip it");
         }
         return order.unresolvedEnd() > 0

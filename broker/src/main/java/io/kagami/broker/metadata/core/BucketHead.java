@@ -194,8 +194,12 @@ public record BucketHead(
 
     /** Whether this copy has the batches that an older head of its partition has in the range. */
     public boolean substitutes(BucketHead older, long from, long to) {
-        return generation == older.generation
-                && startOffset <= from
+        return generation == older.generation && lacksNothingOf(older, from, to);
+    }
+
+    /** Whether no deletion, compaction or damage has taken more from this copy of the range than from the other. */
+    public boolean lacksNothingOf(BucketHead older, long from, long to) {
+        return startOffset <= from
                 && to <= endOffset
                 && facts.removedEnd <= from
                 && !facts.lost.minus(older.facts.lost).within(from, to).any()
