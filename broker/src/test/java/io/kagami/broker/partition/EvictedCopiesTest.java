@@ -31,7 +31,13 @@ class EvictedCopiesTest {
     private static final BucketHead HEAD = new BucketHead(
             1, 1, 0, 100, new ChunkList(List.of(), List.of(CHUNK)), Optional.empty(), 0, BucketHead.Facts.NONE);
     private static final BucketState BUCKET = new BucketState(
-            BucketState.Target.NONE, BucketState.NONE.progress(), 0, Map.of(ID, HEAD), List.of(), Optional.empty());
+            BucketState.Target.NONE,
+            BucketState.NONE.progress(),
+            0,
+            Map.of(ID, HEAD),
+            List.of(),
+            Optional.empty(),
+            false);
 
     private final List<Supplier<BucketHead>> attached = new ArrayList<>();
     private PartitionImage partition = pending(Map.of());

@@ -161,9 +161,11 @@ public enum Remedy {
     FIX_BACKUP(
             "If that persists, the other findings about the backup name the cause. Mirroring and failovers do not depend on it"),
     KEEP_BUCKET_URL(
-            "Start the node with that URL. To leave the bucket, first turn offloading off as in docs/operate/tiered-storage.md, and wait for the download"),
+            "Start the node with that URL. To leave the bucket, first turn offloading off as in docs/operate/tiered-storage.md, and wait for the download and the next point"),
     RESTORE_BUCKET(
             "Check bucket.endpoint or the mount, and bring the objects back from their versions if they are missing"),
+    COPY_INHERITED(
+            "Pin the point from which it was recovered again, and keep that pin until a take-over has copied the records"),
     CONFIRM_EMPTIED(
             "Check bucket.endpoint or the mount, and bring the objects back from their versions. If they are gone for good, store a small object named {marker} there, which starts their repair"),
     ALIGN_BUCKET_URL(

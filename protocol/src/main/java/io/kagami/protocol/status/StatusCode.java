@@ -595,7 +595,7 @@ public enum StatusCode {
             "offsets {firstOffset} to {lastOffset} are affected by damage of which no intact copy was found, so consumers miss records",
             Remedy.ACKNOWLEDGE_LOSS),
     OFFLOADED_OBJECT_LOST(
-            "the object with offsets {firstOffset} to {lastOffset} was lost and no other copy was found, so consumers wait there unless it is back",
+            "the object with offsets {firstOffset} to {lastOffset} was lost and no verifiable copy was found, so consumers wait there unless it is back",
             Remedy.BRING_OBJECT_BACK),
     DAMAGE_REPAIRED("damage was found and repaired (segments: {count})"),
     RECOVERY_SALVAGED(
@@ -618,7 +618,7 @@ public enum StatusCode {
     BACKUP_AWAITS_UPGRADE("the backup begins when all nodes run a release that has it"),
     BACKUP_URL_DIFFERS("its bucket.url is {own}, but the cluster's backup is in {url}", Remedy.ALIGN_BUCKET_URL),
     BUCKET_HAS_ONLY_COPY(
-            "bucket.url cannot be changed or removed, because {url} has the only copy of records of {topics}",
+            "bucket.url cannot be changed or removed, because {url} may have the only copy of records of {topics}",
             Remedy.KEEP_BUCKET_URL),
     BUCKET_LACKS_OFFLOADED(
             "{url} has neither the points nor the offloaded records of {topics}, so the backup waits",
@@ -672,6 +672,9 @@ public enum StatusCode {
     BUCKET_UNAVAILABLE("the bucket is unavailable: {reason}", Remedy.CHECK_BUCKET),
     BUCKET_MISCONFIGURED("the bucket cannot be used as it is configured: {reason}", Remedy.CORRECT_BUCKET),
     BUCKET_READS_FAIL("the readers of {partition} wait for records in the bucket: {reason}", Remedy.RESTORE_BUCKET),
+    BUCKET_PIN_MISSING(
+            "the pin {pin} is gone, so records that this cluster still reads from another's backup can be collected",
+            Remedy.COPY_INHERITED),
     BUCKET_OBJECT_MISSING("the bucket lacks the object {key}"),
     BUCKET_OBJECT_DAMAGED("an object in the bucket is damaged: {reason}"),
     BUCKET_OBJECT_UNSUPPORTED("a later release has written the object {key}", Remedy.UPGRADE_NODE),

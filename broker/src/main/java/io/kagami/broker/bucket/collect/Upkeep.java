@@ -58,6 +58,7 @@ public final class Upkeep implements AutoCloseable {
     private final List<Job> jobs = List.of(
             new Job(this::collect, StatusCode.BACKUP_NOT_COLLECTED),
             new Job(this::findMissing, StatusCode.BACKUP_NOT_AUDITED));
+    private volatile Optional<Notice> unpinned = Optional.empty();
     private volatile List<Notice> pinNotices = List.of();
     /** The result for each pin since the last collection. */
     private final Map<Points.Pin, Optional<BucketException>> checkedPins = new ConcurrentHashMap<>();
@@ -190,10 +191,25 @@ public final class Upkeep implements AutoCloseable {
         pinNotices = notices.stream().limit(Texts.NAMES_MAX).toList();
     }
 
+    /** A frozen cluster audits no object, and would learn of a removed pin only from its readers. */
+    private void checkInheritedPin() {
+        ClusterImage image = cluster.image();
+        String name = Points.inheritedPinName(image.bucket().prefix());
+        try {
+            boolean gone = Freeze.isFrozen(image)
+                    && image.bucket().hasOffloaded()
+                    && new Points(store).pinsNamed(name).isEmpty();
+            unpinned = gone ? Optional.of(StatusCode.BUCKET_PIN_MISSING.of(name)) : Optional.empty();
+        } catch (BucketException e) {
+            unpinned = Optional.of(e.notice());
+        }
+    }
+
     private void requestUploads() {
         try {
             history.flush();
             audit.requestUploads();
+            checkInheritedPin();
         } catch (BucketException | RuntimeException e) {
             // The findings keep naming the ranges.
             LOG.atWarn()
@@ -204,6 +220,7 @@ public final class Upkeep implements AutoCloseable {
 
     public List<NodeFinding> findings() {
         List<NodeFinding> findings = new ArrayList<>(audit.findings());
+        unpinned.map(Upkeep::warning).ifPresent(findings::add);
         if (state().progress().coordinator() == cluster.nodeId()) {
             Stream.concat(jobs.stream().flatMap(job -> job.failure.stream()), pinNotices.stream())
                     .forEach(notice -> findings.add(warning(notice)));

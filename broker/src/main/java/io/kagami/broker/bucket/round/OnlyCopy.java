@@ -32,13 +32,16 @@ public final class OnlyCopy {
     /** Why a broker must not have this {@code bucket.url}, which is empty if it is unset. */
     public static Optional<Notice> refuses(ClusterImage image, String url) {
         BucketState bucket = image.bucket();
-        return !bucket.url().equals(url) && bucket.hasOffloaded()
+        return !bucket.url().equals(url) && bucket.onlyCopy()
                 ? Optional.of(StatusCode.BUCKET_HAS_ONLY_COPY.of(bucket.url(), topics(image, bucket.heads())))
                 : Optional.empty();
     }
 
-    /** Names the topics with offloaded records. */
+    /** Names the topics with offloaded records. Without any, only pins can have the only copy. */
     public static String topics(ClusterImage image, Map<PartitionId, BucketHead> heads) {
+        if (offloaded(heads).isEmpty()) {
+            return "the salvage files with pins named " + Points.keptPinName("*");
+        }
         return Texts.some(offloaded(heads).keySet().stream()
                 .flatMap(id -> image.topic(id.topicId()).stream())
                 .map(TopicImage::name)
@@ -53,6 +56,14 @@ public final class OnlyCopy {
         return found;
     }
 
+    /** Whether a pin under one of the cluster's prefixes keeps the records of a salvage or a handover. */
+    static boolean hasPins(ObjectStore store, ClusterImage image) throws BucketException {
+        return new Points(store)
+                .pins().stream()
+                        .anyMatch(pin -> pin.name().startsWith(Points.keptPinName(""))
+                                && pin.point().prefix().startsWith(image.clusterId() + "."));
+    }
+
     /** By storing this object, an operator confirms that an empty bucket is the right one. */
     static String emptiedMarker(ClusterImage image) {
         return image.clusterId() + ".emptied";
@@ -60,15 +71,21 @@ public final class OnlyCopy {
 
     /** Whether the store is the one that the heads describe, and not a bare mount point or another server's bucket of the same name. */
     static boolean isIn(ObjectStore store, ClusterImage image) throws BucketException {
-        Stream<String> samples = offloaded(image.bucket().heads()).values().stream()
+        List<ObjectKey> samples = offloaded(image.bucket().heads()).values().stream()
                 .limit(SAMPLES)
                 .map(BucketHead::chunks)
                 .map(chunks -> chunks.pages().isEmpty()
                         ? chunks.recent().get(0).object().key()
                         : chunks.pages().get(0).copies().get(0))
-                .map(ObjectKey::path);
-        for (String key :
-                Stream.concat(samples, Stream.of(emptiedMarker(image))).toList()) {
+                .toList();
+        Points points = new Points(store);
+        for (String prefix : samples.stream().map(ObjectKey::prefix).distinct().toList()) {
+            if (!points.list(prefix).isEmpty()) {
+                return true;
+            }
+        }
+        for (String key : Stream.concat(samples.stream().map(ObjectKey::path), Stream.of(emptiedMarker(image)))
+                .toList()) {
             try {
                 store.read(key, 0, ByteBuffer.allocate(1));
                 return true;
@@ -79,7 +96,9 @@ public final class OnlyCopy {
                 }
             }
         }
-        return false;
+        return hasPins(store, image)
+                || !points.pinsNamed(Points.inheritedPinName(image.bucket().prefix()))
+                        .isEmpty();
     }
 
     /**

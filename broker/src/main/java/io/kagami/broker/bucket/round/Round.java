@@ -117,6 +117,11 @@ final class Round {
 
     private void storePoint() throws Failed, InterruptedException {
         String witness = settleTarget();
+        if (image.bucket().onlyCopy()
+                && !image.bucket().hasOffloaded()
+                && !await(access.send(BucketAccess.READ_TIMEOUT_MS, store -> OnlyCopy.hasPins(store, image)))) {
+            propose(new BucketRecord.OnlyCopyEnded(image.index()));
+        }
         onOwned.accept(image.bucket().prefix());
         probe(witness);
         PointDraft draft = mark();
@@ -191,12 +196,12 @@ final class Round {
         if (ownership.lost().isPresent()
                 && ownership.newest().isEmpty()
                 && isDirectory()
-                && !image.bucket().hasOffloaded()) {
+                && !image.bucket().onlyCopy()) {
             // A bare mount point looks the same, and a backup on the local disk would protect nothing.
             throw new Failed(StatusCode.BACKUP_DIRECTORY_EMPTY.of(bucket.url()));
         }
         if (ownership.newest().isEmpty()
-                && image.bucket().hasOffloaded()
+                && image.bucket().onlyCopy()
                 && !await(access.send(BucketAccess.READ_TIMEOUT_MS, store -> OnlyCopy.isIn(store, image)))) {
             throw new Failed(StatusCode.BUCKET_LACKS_OFFLOADED.of(
                     bucket.url(), OnlyCopy.topics(image, bucket.heads()), OnlyCopy.emptiedMarker(image)));

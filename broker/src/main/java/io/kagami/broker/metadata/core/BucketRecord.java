@@ -60,7 +60,7 @@ public sealed interface BucketRecord extends ClusterRecord {
 
         @Override
         public Refusal check(ClusterState state) {
-            return !target.url().equals(state.bucket().url()) && state.bucket().hasOffloaded()
+            return !target.url().equals(state.bucket().url()) && state.bucket().onlyCopy()
                     ? Refusal.of(Errors.POLICY_VIOLATION, "the bucket has the only copy of offloaded records")
                     : BucketRecord.super.check(state);
         }
@@ -72,7 +72,8 @@ public sealed interface BucketRecord extends ClusterRecord {
             change.bucket = target.equals(Target.NONE)
                     ? BucketState.NONE
                     : BucketState.inheriting(target, change.bucket.heads(), change.index)
-                            .with(first);
+                            .with(first)
+                            .withOnlyCopy(change.bucket.onlyCopy());
         }
 
         @Override
@@ -263,6 +264,28 @@ public sealed interface BucketRecord extends ClusterRecord {
 
         static OffloadEnded read(ByteReader in) {
             return new OffloadEnded(in.int64(), in.list(() -> ReplicationCodec.readId(in)));
+        }
+    }
+
+    /** When the round began, nothing was offloaded, and no pin kept salvaged records. */
+    record OnlyCopyEnded(long round) implements BucketRecord {
+        @Override
+        public RecordType type() {
+            return RecordType.BUCKET_ONLY_COPY_ENDED;
+        }
+
+        @Override
+        public void apply(Change change) {
+            change.bucket = change.bucket.withOnlyCopy(false);
+        }
+
+        @Override
+        public void write(ByteWriter out) {
+            out.int64(round);
+        }
+
+        static OnlyCopyEnded read(ByteReader in) {
+            return new OnlyCopyEnded(in.int64());
         }
     }
 

@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param floor no object of a lower round can be added to a head
  * @param claims the last points that this cluster may have stored, oldest first
  * @param loss the last object under this prefix that was found missing or damaged, while a point may need it
+ * @param onlyCopy set by the first offloaded head, until no head is offloaded and no pin keeps salvaged records
  */
 public record BucketState(
         Target target,
@@ -21,9 +22,10 @@ public record BucketState(
         long floor,
         Map<PartitionId, BucketHead> heads,
         List<Claim> claims,
-        Optional<Loss> loss) {
+        Optional<Loss> loss,
+        boolean onlyCopy) {
     public static final BucketState NONE =
-            new BucketState(Target.NONE, Progress.NONE, 0, Map.of(), List.of(), Optional.empty());
+            new BucketState(Target.NONE, Progress.NONE, 0, Map.of(), List.of(), Optional.empty(), false);
 
     static final int CLAIMS_MAX = 64;
 
@@ -109,10 +111,10 @@ public record BucketState(
                 index,
                 kept,
                 List.of(),
-                Optional.empty());
+                Optional.empty(),
+                !kept.isEmpty());
     }
 
-    /** Whether the bucket may have the only copy of some records. */
     public boolean hasOffloaded() {
         return heads.values().stream().anyMatch(BucketHead::isOffloaded);
     }
@@ -144,21 +146,32 @@ public record BucketState(
     }
 
     BucketState with(Progress next) {
-        return new BucketState(target, next, floor, heads, claims, loss);
+        return new BucketState(target, next, floor, heads, claims, loss, onlyCopy);
     }
 
     BucketState with(PartitionId partition, BucketHead head) {
-        return new BucketState(target, progress, floor, chunked(heads).with(partition, head), claims, loss);
+        return new BucketState(
+                target,
+                progress,
+                floor,
+                chunked(heads).with(partition, head),
+                claims,
+                loss,
+                onlyCopy || head.isOffloaded());
     }
 
     BucketState with(Claim claim, long nextFloor) {
         List<Claim> kept = new ArrayList<>(claims.subList(claims.size() < CLAIMS_MAX ? 0 : 1, claims.size()));
         kept.add(claim);
-        return new BucketState(target, progress, Math.max(floor, nextFloor), heads, kept, loss);
+        return new BucketState(target, progress, Math.max(floor, nextFloor), heads, kept, loss, onlyCopy);
     }
 
     BucketState with(Optional<Loss> last) {
-        return new BucketState(target, progress, floor, heads, claims, last);
+        return new BucketState(target, progress, floor, heads, claims, last, onlyCopy);
+    }
+
+    BucketState withOnlyCopy(boolean pinned) {
+        return new BucketState(target, progress, floor, heads, claims, loss, pinned || hasOffloaded());
     }
 
     BucketState without(TopicImage topic) {
@@ -166,7 +179,7 @@ public record BucketState(
         for (int number = 0; number < topic.partitions(); number++) {
             kept = kept.without(new PartitionId(topic.id(), number));
         }
-        return new BucketState(target, progress, floor, kept, claims, loss);
+        return new BucketState(target, progress, floor, kept, claims, loss, onlyCopy);
     }
 
     BucketState truncated(PartitionId partition, Truncation truncation, long index) {
@@ -188,6 +201,7 @@ public record BucketState(
         ReplicationCodec.writeMap(out, heads, (partition, head) -> head.write(ReplicationCodec.write(out, partition)));
         out.list(claims, claim -> out.int64(claim.round).int64(claim.nonce));
         out.list(loss.stream().toList(), found -> found.write(out));
+        out.int8(onlyCopy ? 1 : 0);
     }
 
     static BucketState read(ByteReader in) {
@@ -204,7 +218,8 @@ public record BucketState(
                 in.int64(),
                 ReplicationCodec.readMap(in, () -> ReplicationCodec.readId(in), () -> BucketHead.read(in)),
                 in.list(() -> new Claim(in.int64(), in.int64())),
-                in.list(() -> Loss.read(in)).stream().findFirst());
+                in.list(() -> Loss.read(in)).stream().findFirst(),
+                in.int8() != 0);
     }
 
     static void writeNotices(ByteWriter out, List<Notice> notices) {

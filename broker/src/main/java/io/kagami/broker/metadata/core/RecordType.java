@@ -111,6 +111,7 @@ enum RecordType {
     BUCKET_ROUND_ENDED(84, BucketRecord.RoundEnded::read),
     BUCKET_OBJECT_LOST(85, BucketRecord.ObjectLost::read),
     BUCKET_POINTS_EXPIRED(86, BucketRecord.PointsExpired::read),
+    BUCKET_ONLY_COPY_ENDED(87, BucketRecord.OnlyCopyEnded::read),
     BUCKET_OFFLOAD_ENDED(88, BucketRecord.OffloadEnded::read);
 
     private static final Map<Integer, RecordType> BY_ID =

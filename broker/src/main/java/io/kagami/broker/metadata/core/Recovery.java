@@ -144,6 +144,7 @@ public final class Recovery {
         // Without its claims, the next round takes the stored points for a copy's, and moves to a new prefix.
         BucketState bucket = state.bucket().isActive()
                 ? BucketState.inheriting(state.bucket().target(), state.bucket().heads(), index)
+                        .withOnlyCopy(state.bucket().onlyCopy())
                 : BucketState.NONE;
         return ClusterState.of(
                         index,

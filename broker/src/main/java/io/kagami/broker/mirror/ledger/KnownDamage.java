@@ -59,7 +59,7 @@ public final class KnownDamage {
                         lost,
                         -object.round(),
                         "the bucket has lost the object " + object.path()
-                                + " and no other copy was found; consumers wait until it is restored, and skip these offsets if this entry is acknowledged first"));
+                                + " and no verifiable copy was found; consumers wait until it is restored, and skip these offsets if this entry is acknowledged first"));
     }
 
     private LedgerEntry entry(Repairs.Damage lost, long mark, String summary) {

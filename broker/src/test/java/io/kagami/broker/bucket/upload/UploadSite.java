@@ -150,7 +150,8 @@ final class UploadSite implements AutoCloseable {
                 floor,
                 heads,
                 List.of(),
-                Optional.empty());
+                Optional.empty(),
+                false);
         uploader.markStarts(index).toCompletableFuture().join();
     }
 

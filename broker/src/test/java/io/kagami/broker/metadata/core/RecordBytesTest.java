@@ -264,6 +264,7 @@ class RecordBytesTest {
         add(new BucketRecord.PointClaimed(1, 2, 3));
         add(new BucketRecord.ObjectLost(new BucketState.Loss(object.key(), 4, 5)));
         add(new BucketRecord.PointsExpired(1));
+        add(new BucketRecord.OnlyCopyEnded(1));
         add(new BucketRecord.OffloadEnded(1, List.of(new PartitionId(new Uuid(2, 3), 4))));
         add(new BucketRecord.RoundEnded(1, BucketState.Outcome.PARTIAL, 2, List.of(NOTICE)));
     }

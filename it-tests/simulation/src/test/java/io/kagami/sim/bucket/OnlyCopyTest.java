@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.broker.ConfigFault;
 import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.format.Points;
+import io.kagami.broker.bucket.round.OnlyCopy;
 import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.fault.MajorityLoss;
+import io.kagami.sim.mirror.Applications;
+import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.world.Node;
 import java.util.List;
 import java.util.Map;
@@ -139,5 +142,58 @@ class OnlyCopyTest {
             tiered.assertReadable(tiered.mirror.applications);
             assertThat(tiered.mirror.ledger()).isEmpty();
         });
+    }
+
+    @Test
+    void pinnedSalvagesKeepTheUrlAfterTheDownload() {
+        OffloadWorld.simulate(1, tiered -> {
+            String name = Points.keptPinName("salvage");
+            PointKey point = tiered.bucket.awaitPoint();
+            tiered.bucket.objects.put(new Points.Pin(name, point, 0).path(), tiered.bucket.objects.get(point.path()));
+            tiered.mirror.setTopicConfig(OffloadWorld.TOPIC, OffloadWorld.ENABLE, "false");
+            tiered.mirror.await("the download", () -> !state(tiered).hasOffloaded());
+            tiered.mirror.run(5_000);
+            assertThat(OnlyCopy.refuses(tiered.world.image(), "")).isPresent();
+            assertThat(run(tiered, "admin", "pin", name, "--off", "--accept-loss"))
+                    .isZero();
+            tiered.mirror.await("the release", () -> OnlyCopy.refuses(tiered.world.image(), "")
+                    .isEmpty());
+        });
+    }
+
+    /** The original collects the index pages that it has rewritten. Its truncation begins another generation. */
+    @Test
+    void aRecoveredClusterWithoutItsPinFindsItsChunksInTheOriginalsPoints() {
+        OffloadWorld.simulate(1, tiered -> {
+            tiered.append(12);
+            tiered.evictAll();
+            long end = tiered.source.end;
+            String page = tiered.head().chunks().pages().get(0).copies().get(0).path();
+            Recovered copy = new Recovered(tiered.world, "copy", tiered.settings).open(tiered.bucket.awaitPoint());
+            String pin =
+                    Points.inheritedPinName(copy.node.cluster().image().bucket().prefix());
+            assertThat(copy.run("pin", pin, "--off", "--accept-loss").exitCode())
+                    .isZero();
+            tiered.append(24);
+            tiered.evictAll();
+            tiered.mirror.allowTruncation(OffloadWorld.TOPIC);
+            tiered.source.truncate(tiered.source.history.lastKey());
+            tiered.mirror.source.elect(tiered.source);
+            tiered.mirror.run(30_000);
+            assertThat(tiered.bucket.keys()).doesNotContain(page);
+            tiered.mirror.source.stopAll();
+            Operator operator = tiered.mirror.operator;
+            operator.via(copy.node, () -> {
+                assertThat(operator.check(".*").findings())
+                        .anyMatch(found -> found.notice().is(StatusCode.BUCKET_PIN_MISSING));
+                assertThat(operator.cli("bucket", "take-over", "--yes").exitCode())
+                        .isZero();
+            });
+            assertThat(read(copy.applications, end)).isEqualTo(read(tiered.mirror.applications, end));
+        });
+    }
+
+    private static List<?> read(Applications reader, long end) {
+        return reader.client.retry(60_000, () -> reader.records.consume(OffloadWorld.PARTITION, 0, end));
     }
 }

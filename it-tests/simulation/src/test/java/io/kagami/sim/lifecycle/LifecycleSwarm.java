@@ -170,6 +170,9 @@ public final class LifecycleSwarm {
             BucketMix mix = BucketMix.draw(simulated.scheduler().newRandom(), false);
             simulated.describe(mix.toString());
             simulated.scheduler().hooks().lower(Threshold.OBJECT_BYTES_MAX, mix.objectBytes());
+            if (seed % 2 == 1) {
+                simulated.scheduler().hooks().lower(Threshold.SMALL_LOGS_BYTES, 1);
+            }
             runBucket(simulated, seed, new SimBucket(simulated), mix, facts);
         });
     }
