@@ -104,7 +104,7 @@ public final class HeapPlan {
         return Runtime.getRuntime().maxMemory() / 8;
     }
 
-    /** The most direct memory that reads from a bucket take. */
+    /** The most direct memory for downloads in flight. Their cache keeps up to twice as much. */
     public static long downloadBytesMax() {
         return Math.min(REQUEST_BYTES_MAX, Runtime.getRuntime().maxMemory() / 40);
     }

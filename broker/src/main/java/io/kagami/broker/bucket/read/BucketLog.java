@@ -13,7 +13,6 @@ import io.kagami.log.NotLocalException;
 import io.kagami.log.RemoteLog;
 import io.kagami.log.clean.core.SegmentFacts;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -31,7 +30,9 @@ final class BucketLog implements RemoteLog {
     /** The extents to read ahead of a new reader, and of one that has reached them. */
     private static final int FIRST_WINDOW = 2;
 
-    private static final int WINDOW = 16;
+    private static final int WINDOW = 12;
+    /** Extents that wait for their reader count this many times, because the bucket is then the faster one. */
+    private static final int ARRIVED_WEIGHT = 2;
 
     /** Four full ones, and the rest. */
     private static final int CHUNK_EXTENTS = 5;
@@ -87,17 +88,19 @@ final class BucketLog implements RemoteLog {
 
     private Optional<Slice> readCached(BucketHead head, Gap range, long upperOffset, int bytesMax) {
         Piece piece = range.piece;
-        ExtentCache.Entry entry = reads.extents.lease(ExtentCache.Key.of(piece));
-        if (entry == null) {
+        ExtentCache.Leased leased = reads.extents.lease(ExtentCache.Key.of(piece));
+        if (leased == null) {
             throw reads.downloads.demand(new ExtentDownload(reads, partition, piece, false, List.of()));
         }
+        ExtentCache.Entry entry = leased.entry();
         try {
             boolean isProbe = bytesMax <= 1;
             if (!isProbe && !entry.hasReadAhead) {
                 entry.hasReadAhead =
                         readAhead(head, piece.endOffset(), upperOffset, entry.isReadAhead ? WINDOW : FIRST_WINDOW);
             }
-            Optional<Slice> found = entry.extent.read(range.from, range.to, range.timestampMs, upperOffset, bytesMax);
+            Optional<Slice> found =
+                    leased.extent().read(range.from, range.to, range.timestampMs, upperOffset, bytesMax);
             long reached = found.filter(slice -> slice.endOffset() < Math.min(range.to, upperOffset))
                     .map(slice -> slice.position() + slice.sizeInBytes())
                     .orElse((long) piece.extent().sizeInBytes());
@@ -108,7 +111,7 @@ final class BucketLog implements RemoteLog {
             reads.extents.onUnreadable(entry, e);
             throw reads.downloads.demand(new ExtentDownload(reads, partition, piece, false, List.of()));
         } finally {
-            entry.extent.release();
+            leased.extent().release();
         }
     }
 
@@ -131,7 +134,8 @@ final class BucketLog implements RemoteLog {
                 step += CHUNK_EXTENTS - 1;
             }
         }
-        for (int i = 0; i < Math.min(window, pieces.size()); i++) {
+        for (int i = 0, ahead = 0; i < pieces.size() && ahead < window; i++) {
+            ahead += reads.extents.contains(ExtentCache.Key.of(pieces.get(i))) && window == WINDOW ? ARRIVED_WEIGHT : 1;
             List<Piece> later =
                     pieces.subList(i + 1, Math.min(pieces.size(), i + (window == WINDOW ? CHUNK_EXTENTS : 1)));
             if (!reads.downloads.offer(new ExtentDownload(reads, partition, pieces.get(i), true, later))) {
@@ -259,7 +263,7 @@ final class BucketLog implements RemoteLog {
         }
 
         @Override
-        public void run(Supplier<ByteBuffer> buffer) throws BucketException {
+        public void run() throws BucketException {
             reads.index.put(key(), search.run(new ChunkSearch(reads, partition, head, true)));
             reads.downloads.onArrival(this);
         }

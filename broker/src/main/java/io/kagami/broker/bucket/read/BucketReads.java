@@ -23,7 +23,7 @@ import java.util.function.ToLongFunction;
 public final class BucketReads implements AutoCloseable {
     /**
      * @param cacheBytes on the disks; negative to derive it from their free space
-     * @param memoryBytes for the downloads in flight, again for the extents that no disk takes, and again for the indexes
+     * @param memoryBytes for the downloads in flight, again for the extents that no disk takes, again for the indexes, and twice for the buffers that readers keep
      */
     record Limits(long cacheBytes, long memoryBytes, LongSupplier threads, LongSupplier bytesPerSecond) {
         static Limits of(ToLongFunction<BrokerKey> config) {
@@ -45,6 +45,7 @@ public final class BucketReads implements AutoCloseable {
     final ObjectStore store;
     final IndexCache index;
     final ExtentCache extents;
+    final ExtentBuffers buffers;
     final Downloads downloads;
     private final ReadFailures failures = new ReadFailures();
     private volatile LossListener listener = (partition, from, to, cause) -> {};
@@ -53,6 +54,7 @@ public final class BucketReads implements AutoCloseable {
         this.store = store;
         this.index = new IndexCache(limits.memoryBytes);
         this.extents = new ExtentCache(limits, disks);
+        this.buffers = new ExtentBuffers(2 * limits.memoryBytes);
         this.downloads = new Downloads(limits, failures);
     }
 

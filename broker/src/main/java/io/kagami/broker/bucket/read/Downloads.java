@@ -7,7 +7,6 @@ import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.log.NotLocalException;
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.platform.Platform;
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -18,7 +17,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,7 +25,6 @@ import org.slf4j.LoggerFactory;
 final class Downloads {
     private static final Logger LOG = LoggerFactory.getLogger(Downloads.class);
     private static final int QUEUED_MAX = 10_000;
-    private static final int UNPOOLED_BYTES_MAX = 256 << 10;
     private static final long TICK_MS = 50;
     private static final long BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -63,7 +60,7 @@ final class Downloads {
             return List.of();
         }
 
-        void run(Supplier<ByteBuffer> buffer) throws BucketException;
+        void run() throws BucketException;
     }
 
     private static final class Task {
@@ -72,15 +69,10 @@ final class Downloads {
         long sinceNanos = Platform.nanoTime();
         long demandedNanos;
         Throwable failure;
-        ByteBuffer pooled;
         List<Task> followers = List.of();
 
         Task(Job job) {
             this.job = job;
-        }
-
-        boolean usesPool() {
-            return isPooled(job.bytes());
         }
 
         long transferBytes() {
@@ -89,7 +81,7 @@ final class Downloads {
         }
 
         int memory() {
-            return usesPool() ? ObjectBuilder.EXTENT_BYTES : job.bytes();
+            return ExtentBuffers.memoryFor(job.bytes());
         }
     }
 
@@ -105,7 +97,6 @@ final class Downloads {
 
     private final Deque<Task> extents = new ArrayDeque<>();
     private final Deque<Task> failed = new ArrayDeque<>();
-    private final Deque<ByteBuffer> buffers = new ArrayDeque<>();
     private ExecutorService readers = platform.newPool("bucket-read", 1);
     private int threads = 1;
     private int running;
@@ -119,11 +110,6 @@ final class Downloads {
     Downloads(BucketReads.Limits limits, ReadFailures failures) {
         this.limits = limits;
         this.failures = failures;
-    }
-
-    /** Whether such a download gets a buffer that fits any ordinary extent. */
-    static boolean isPooled(int bytes) {
-        return bytes > UNPOOLED_BYTES_MAX && bytes <= ObjectBuilder.EXTENT_BYTES;
     }
 
     /** Returns what the reader must throw. */
@@ -224,7 +210,6 @@ final class Downloads {
         throttledUntilNanos = Math.max(throttledUntilNanos, now - TimeUnit.MILLISECONDS.toNanos(2 * TICK_MS))
                 + TimeUnit.SECONDS.toNanos(task.transferBytes())
                         / limits.bytesPerSecond().getAsLong();
-        task.pooled = task.usesPool() ? buffers.poll() : null;
         readers.execute(() -> run(task));
         return true;
     }
@@ -244,7 +229,7 @@ final class Downloads {
         List<Task> unfinished = new ArrayList<>();
         Throwable failure = null;
         try {
-            task.job.run(() -> bufferOf(task));
+            task.job.run();
         } catch (BucketException e) {
             failure = e;
         } catch (RuntimeException | OutOfMemoryError e) {
@@ -254,9 +239,6 @@ final class Downloads {
         synchronized (this) {
             running--;
             memoryInUse -= task.memory();
-            if (task.pooled != null) {
-                buffers.push(task.pooled);
-            }
             Stream.concat(Stream.of(task), task.followers.stream())
                     .filter(each -> tasks.remove(each.job.key(), each))
                     .forEach(unfinished::add);
@@ -267,16 +249,6 @@ final class Downloads {
             dispatch();
         }
         unfinished.forEach(each -> each.ended.complete(null));
-    }
-
-    private static ByteBuffer bufferOf(Task task) {
-        if (!task.usesPool()) {
-            return ByteBuffer.allocate(task.memory());
-        }
-        if (task.pooled == null) {
-            task.pooled = ByteBuffer.allocateDirect(task.memory());
-        }
-        return task.pooled;
     }
 
     private void fail(Task task, Throwable failure) {

@@ -8,7 +8,6 @@ import io.kagami.protocol.platform.Platform;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
-import java.nio.channels.FileChannel;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Keeps downloaded extents in files, or in memory if they are small or no disk has room. Thread-safe.
+ * Keeps downloaded extents in files, or in memory if they are small or no disk has room. A read-ahead stays in its buffer while there are enough. Thread-safe.
  *
  * <p>An extent is not evicted while a reader advances through it, and further downloads wait. With more readers than room, each extent is thus
  * still downloaded about once. An evicted one remains until its responses are sent, as a deleted segment does.
@@ -31,7 +30,7 @@ final class ExtentCache {
     private static final int AUTOMATIC_DIVISOR = 8;
 
     /** Unless a size is configured, a scan keeps only so many extents behind it. Their pages are then reused before the kernel writes them. */
-    private static final int PASSED_MAX = 4;
+    private static final int PASSED_MAX = 2;
 
     /** How long an extent waits for its reader's next request. */
     private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -54,7 +53,9 @@ final class ExtentCache {
     /** The room for one extent, from before its download. */
     static final class Entry {
         final boolean isReadAhead;
-        CachedExtent extent;
+        private CachedExtent extent;
+        /** Null unless it is still in the buffer of its download. */
+        private ByteBuffer buffered;
 
         /** Whether its further reads need not start downloads. */
         volatile boolean hasReadAhead;
@@ -85,6 +86,13 @@ final class ExtentCache {
         /** Whether a read-ahead must leave it alone. */
         private boolean isAwaited(long now) {
             return extent == null || now < keptUntilNanos || (!isConsumed && now - usedNanos < TENURE_NANOS);
+        }
+    }
+
+    record Leased(Entry entry, CachedExtent extent) {
+        private Leased(Entry entry) {
+            this(entry, entry.extent);
+            extent.retain();
         }
     }
 
@@ -123,12 +131,9 @@ final class ExtentCache {
     }
 
     /** The caller releases its extent. Null if it is not cached. */
-    synchronized Entry lease(Key key) {
+    synchronized Leased lease(Key key) {
         Entry entry = find(key);
-        if (entry != null) {
-            entry.extent.retain();
-        }
-        return entry;
+        return entry == null ? null : new Leased(entry);
     }
 
     private Entry find(Key key) {
@@ -228,25 +233,69 @@ final class ExtentCache {
     }
 
     /** Blocks on the disk. If it returns false, the next reservation is elsewhere. */
-    boolean store(Entry entry, ByteBuffer batches) {
-        Optional<FileChannel> copy = entry.directory == null
-                ? Optional.of(new MemoryChannel(
-                        batches.isDirect()
-                                ? ByteBuffer.allocate(entry.bytes)
-                                        .put(batches.duplicate())
-                                        .flip()
-                                : batches))
-                : entry.directory.write(batches);
-        copy.ifPresent(channel -> publish(entry, new CachedExtent(batches, channel, () -> {
-            count(entry, -1);
-            if (entry.directory != null) {
-                entry.directory.delete(channel);
-            }
-        })));
-        return copy.isPresent();
+    boolean store(Entry entry, ByteBuffer batches, ExtentBuffers.Lease buffer) {
+        if (entry.directory == null) {
+            ByteBuffer copy = batches.isDirect()
+                    ? ByteBuffer.allocate(entry.bytes).put(batches.duplicate()).flip()
+                    : batches;
+            publish(entry, new CachedExtent(batches, new MemoryChannel(copy), () -> count(entry, -1)), null);
+            return true;
+        }
+        Optional<Runnable> kept = entry.isReadAhead && limits.cacheBytes() < 0 && batches.isDirect()
+                ? buffer.keep().or(() -> spill() ? buffer.keep() : Optional.empty())
+                : Optional.empty();
+        Optional<CachedExtent> extent = kept.map(
+                        release -> new CachedExtent(batches, new MemoryChannel(batches), () -> {
+                            count(entry, -1);
+                            release.run();
+                        }))
+                .or(() -> write(entry, batches));
+        extent.ifPresent(stored -> publish(entry, stored, kept.isPresent() ? batches : null));
+        return extent.isPresent();
     }
 
-    private synchronized void publish(Entry entry, CachedExtent extent) {
+    private Optional<CachedExtent> write(Entry entry, ByteBuffer batches) {
+        return entry.directory
+                .write(batches)
+                .map(file -> new CachedExtent(batches, file, () -> {
+                    count(entry, -1);
+                    entry.directory.delete(file);
+                }));
+    }
+
+    /** Moves the least recently used extent from its buffer to a file, so that a slow or absent reader does not keep the buffers. */
+    private boolean spill() {
+        Leased victim;
+        ByteBuffer batches;
+        synchronized (this) {
+            Entry entry = disk.entries.values().stream()
+                    .filter(each -> each.buffered != null)
+                    .findFirst()
+                    .orElse(null);
+            if (entry == null) {
+                return false;
+            }
+            victim = new Leased(entry);
+            batches = entry.buffered;
+            entry.buffered = null;
+        }
+        try {
+            write(victim.entry, batches).ifPresent(file -> replace(victim.entry, file));
+            return true;
+        } finally {
+            victim.extent.release();
+        }
+    }
+
+    private synchronized void replace(Entry entry, CachedExtent file) {
+        count(entry, 1);
+        CachedExtent unused = disk.entries.containsValue(entry) ? entry.extent : file;
+        entry.extent = file;
+        unused.release();
+    }
+
+    private synchronized void publish(Entry entry, CachedExtent extent, ByteBuffer buffered) {
+        entry.buffered = buffered;
         entry.extent = extent;
         entry.storedNanos = Platform.nanoTime();
         entry.usedNanos = entry.storedNanos;

@@ -4,11 +4,9 @@ import io.kagami.broker.bucket.format.BucketReader.Piece;
 import io.kagami.broker.bucket.format.ObjectBuilder;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.metadata.core.PartitionId;
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.function.Supplier;
 
 /** Downloads an extent into the cache. A read-ahead takes adjacent ones along, because each request costs CPU and is billed. */
 final class ExtentDownload implements Downloads.Job {
@@ -70,7 +68,7 @@ final class ExtentDownload implements Downloads.Job {
     }
 
     private boolean precedes(ExtentDownload next) {
-        return Downloads.isPooled(bytes())
+        return ExtentBuffers.isPooled(bytes())
                 && next.bytes() <= ObjectBuilder.EXTENT_BYTES
                 && next.key().equals(new ExtentCache.Key(key().object(), key().position() + bytes()));
     }
@@ -81,13 +79,13 @@ final class ExtentDownload implements Downloads.Job {
     }
 
     @Override
-    public void run(Supplier<ByteBuffer> buffer) throws BucketException {
+    public void run() throws BucketException {
         int[] lengths = due.stream().mapToInt(ExtentDownload::bytes).toArray();
-        try {
-            reads.store.readEach(key().object().path(), key().position(), lengths, buffer.get(), (index, bytes) -> {
+        try (ExtentBuffers.Lease lease = reads.buffers.new Lease(bytes())) {
+            reads.store.readEach(key().object().path(), key().position(), lengths, lease::buffer, (index, bytes) -> {
                 ExtentDownload next = due.element();
                 next.piece.batchesIn(bytes);
-                if (!reads.extents.store(next.room, bytes)) {
+                if (!reads.extents.store(next.room, bytes, lease)) {
                     reads.extents.remove(next.room);
                 }
                 reads.downloads.onArrival(due.remove());

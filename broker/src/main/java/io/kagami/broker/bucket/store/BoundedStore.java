@@ -23,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
@@ -85,13 +86,14 @@ final class BoundedStore implements ObjectStore {
     public void read(String key, long position, ByteBuffer target) throws BucketException {
         check(key);
         if (target.hasRemaining()) {
-            readEach(key, position, new int[] {target.remaining()}, target.slice(), (index, bytes) -> {});
+            ByteBuffer range = target.slice();
+            readEach(key, position, new int[] {target.remaining()}, () -> range, (index, bytes) -> {});
             target.position(target.limit());
         }
     }
 
     @Override
-    public void readEach(String key, long position, int[] lengths, ByteBuffer buffer, RangeSink sink)
+    public void readEach(String key, long position, int[] lengths, Supplier<ByteBuffer> buffers, RangeSink sink)
             throws BucketException {
         check(key);
         int length = IntStream.of(lengths).reduce(0, Math::addExact);
@@ -106,13 +108,13 @@ final class BoundedStore implements ObjectStore {
                                 Kind.DAMAGED, key, "it has " + size + " bytes instead of at least " + end);
                     }
                     for (int i = 0; i < lengths.length; i++) {
-                        ByteBuffer range =
-                                fill(call, bytes, buffer.slice(0, lengths[i])).flip();
+                        ByteBuffer range = fill(call, bytes, buffers.get().slice(0, lengths[i]))
+                                .flip();
                         if (delivered.compareAndSet(i, i + 1)) {
                             call.deliver(sink, i, range);
                         }
                     }
-                    return buffer;
+                    return length;
                 }));
     }
 

@@ -3,6 +3,7 @@ package io.kagami.broker.bucket.store;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** The objects under a bucket's URL. Keys are ASCII and relative to it. Thread-safe; each call blocks for a bounded time. */
 public interface ObjectStore extends AutoCloseable {
@@ -23,11 +24,12 @@ public interface ObjectStore extends AutoCloseable {
         void accept(int index, ByteBuffer bytes) throws BucketException;
     }
 
-    /** Reads adjacent ranges through one buffer, in a single request if the store can. None may be empty. */
-    default void readEach(String key, long position, int[] lengths, ByteBuffer buffer, RangeSink sink)
+    /** Reads adjacent ranges, each into the start of the buffer that is supplied then, in a single request if the store can. None may be empty. */
+    default void readEach(String key, long position, int[] lengths, Supplier<ByteBuffer> buffers, RangeSink sink)
             throws BucketException {
         long at = position;
         for (int i = 0; i < lengths.length; i++) {
+            ByteBuffer buffer = buffers.get();
             read(key, at, buffer.slice(0, lengths[i]));
             sink.accept(i, buffer.slice(0, lengths[i]));
             at += lengths[i];

@@ -158,6 +158,20 @@ class ExtentCacheTest {
     }
 
     @Test
+    void noBufferIsReusedWhileAResponseHasIt() throws Exception {
+        open(root, -1, 8 << 20);
+        List<RemoteLog.Slice> unsent = LongStream.range(0, END)
+                .mapToObj(offset -> lease(offset, BATCH_BYTES))
+                .toList();
+        consume();
+        for (RemoteLog.Slice slice : unsent) {
+            try (slice) {
+                assertThat(slice.read()).isEqualTo(batch(slice.firstBatchOffset()));
+            }
+        }
+    }
+
+    @Test
     void smallExtentsGoToTheDiskWhenUnsentResponsesHoldTheMemory() throws Exception {
         open(root, -1, 10_000);
         for (long offset = END; offset < END + 4; offset++) {

@@ -180,7 +180,7 @@ class FaultyS3Test {
                 "c/1",
                 0,
                 new int[] {2, 2, 1},
-                ByteBuffer.allocate(2),
+                () -> ByteBuffer.allocate(2),
                 (index, bytes) -> ranges.add(index + "=" + UTF_8.decode(bytes)));
         assertThat(ranges).containsExactly("0=ab", "1=cd", "2=e");
         assertThat(requests).hasSize(2);
