@@ -356,7 +356,8 @@ class StoresTest {
                 -1,
                 -1,
                 action,
-                new Salvaged(1, "/x/\"y\"\n", "ab", 3));
+                new Salvaged(1, "/x/\"y\"\n", "ab", 3),
+                null);
     }
 
     private static Receipt receipt(long stopId, String remark) {

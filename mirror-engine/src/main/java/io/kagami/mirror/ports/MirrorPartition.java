@@ -21,6 +21,6 @@ public record MirrorPartition(String mirror, String topic, Uuid topicId, int par
     public LedgerEntry ledgerEntry(
             long timeMs, Kind kind, long first, long last, long mark, long bytes, String action, Salvaged salvaged) {
         return new LedgerEntry(
-                timeMs, mirror, topic, topicId, partition, kind, first, last, mark, bytes, action, salvaged);
+                timeMs, mirror, topic, topicId, partition, kind, first, last, mark, bytes, action, salvaged, null);
     }
 }

@@ -38,7 +38,7 @@ public final class LedgerJson {
                 Integer.toString(entry.partition()),
                 entry.kind().name(),
                 entry.firstOffset() + (entry.kind() == LedgerEntry.Kind.DAMAGED ? "-" + entry.lastOffset() : ""),
-                Long.toString(entry.mark()));
+                entry.mark() + (entry.object() == null ? "" : "/" + entry.object()));
     }
 
     /** What the entry of an identity is about. */
@@ -73,6 +73,9 @@ public final class LedgerJson {
         map.put("bytes", entry.bytes());
         map.put("action", entry.action());
         map.put("salvaged", entry.salvaged() == null ? null : salvaged(entry.salvaged()));
+        if (entry.object() != null) {
+            map.put("object", entry.object());
+        }
         return JsonText.write(map);
     }
 
@@ -258,7 +261,8 @@ public final class LedgerJson {
                                                 s.text("path"),
                                                 s.text("sha256"),
                                                 s.number("bytes")))
-                                : null));
+                                : null,
+                        in.has("object") ? in.text("object") : null));
     }
 
     /** @throws IllegalStateException when the text is no receipt that this program knows */

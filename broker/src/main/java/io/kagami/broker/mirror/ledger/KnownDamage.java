@@ -48,7 +48,7 @@ public final class KnownDamage {
     /** Requires format 8. */
     public CompletionStage<Void> record(Repairs.Damage lost) {
         return ledger.addLoss(
-                entry(lost, 0, "the stored batches were damaged and no intact copy was found; consumers skip them"),
+                entry(lost, null, "the stored batches were damaged and no intact copy was found; consumers skip them"),
                 lost.range().state() == DamagedRange.State.COPIED);
     }
 
@@ -57,12 +57,12 @@ public final class KnownDamage {
         return ledger.proposeLoss(
                 entry(
                         lost,
-                        -object.round(),
+                        object.path(),
                         "the bucket has lost the object " + object.path()
                                 + " and no verifiable copy was found; consumers wait until it is restored, and skip these offsets if this entry is acknowledged first"));
     }
 
-    private LedgerEntry entry(Repairs.Damage lost, long mark, String summary) {
+    private LedgerEntry entry(Repairs.Damage lost, String object, String summary) {
         ClusterImage image = cluster.image();
         DamagedRange range = lost.range();
         String action = summary
@@ -79,10 +79,11 @@ public final class KnownDamage {
                 LedgerEntry.Kind.DAMAGED,
                 range.extent().startOffset(),
                 range.extent().lastOffset(),
-                mark,
+                0,
                 -1,
                 action,
-                null);
+                null,
+                object);
     }
 
     /** The unacknowledged losses, or a warning that the ledger cannot be read. */
@@ -112,7 +113,7 @@ public final class KnownDamage {
         return FindingKind.DAMAGE.of(
                 Severity.ERROR,
                 loss.topic(),
-                (loss.mark() < 0 ? StatusCode.OFFLOADED_OBJECT_LOST : StatusCode.DAMAGE_LOST)
+                (loss.object() != null ? StatusCode.OFFLOADED_OBJECT_LOST : StatusCode.DAMAGE_LOST)
                         .of(loss.firstOffset(), loss.lastOffset())
                         .with("partition", loss.partition())
                         .with(Notice.SUBJECTS, loss.topic() + "-" + loss.partition()));

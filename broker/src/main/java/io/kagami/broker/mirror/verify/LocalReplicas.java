@@ -48,7 +48,8 @@ final class LocalReplicas implements ReplicaLogs {
             return new Digest(
                     batches.startOffset(),
                     batches.bytes().hasRemaining() ? batches.bytes().remaining() : -1,
-                    crc.getValue());
+                    crc.getValue(),
+                    false);
         }
 
         @Override
@@ -67,7 +68,7 @@ final class LocalReplicas implements ReplicaLogs {
         return afterDownloads(() -> {
             LogView view = view(range);
             if (range.to() > view.startOffset() && !view.isLocalFrom(range.to() - 1)) {
-                return Digest.evicted(Math.max(range.from(), view.startOffset()));
+                return new Digest(Math.max(range.from(), view.startOffset()), 0, 0, true);
             }
             try (Lease lease = lease(range)) {
                 return lease.digest();

@@ -226,7 +226,7 @@ public final class RecordVerifier implements AutoCloseable {
         ReplicaLogs follower = logs(broker);
         return follower.digest(range)
                 .thenCompose(digest -> (digest.bytes() > 0 && digest.equals(ownDigest))
-                                || (lease.fromBucket() && digest.equals(Digest.evicted(own.startOffset())))
+                                || (lease.fromBucket() && digest.evicted() && digest.startOffset() == own.startOffset())
                         ? CompletableFuture.completedFuture(own)
                         : follower.read(range))
                 .handle((batches, failure) ->

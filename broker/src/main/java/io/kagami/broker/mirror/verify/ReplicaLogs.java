@@ -10,13 +10,12 @@ interface ReplicaLogs {
     /** A digest and a read cover the first batches of [from, to), at most {@code bytes} unless the first is larger. */
     record Range(String topic, Uuid topicId, int partition, long from, long to, int bytes) {}
 
-    /** Identifies the bytes of one read. Batches carry a CRC32C of their own, so this is a CRC32. */
-    record Digest(long startOffset, int bytes, long crc) {
-        /** The replica would read the whole range from the bucket. */
-        static Digest evicted(long startOffset) {
-            return new Digest(startOffset, -2, 0);
-        }
-    }
+    /**
+     * Identifies the bytes of one read. Batches carry a CRC32C of their own, so this is a CRC32.
+     *
+     * @param evicted nothing was read, because the replica would read the whole range from the bucket
+     */
+    record Digest(long startOffset, int bytes, long crc, boolean evicted) {}
 
     /**
      * @param startOffset the replica's log start offset, if that is above the requested offset; else the requested offset

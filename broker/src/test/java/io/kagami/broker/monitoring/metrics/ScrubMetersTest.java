@@ -37,7 +37,7 @@ class ScrubMetersTest {
                 List.of(),
                 damage);
         LedgerEntry loss =
-                new LedgerEntry(0, "", "t", Uuid.ONE_UUID, 0, LedgerEntry.Kind.DAMAGED, 5, 8, 9, -1, "", null);
+                new LedgerEntry(0, "", "t", Uuid.ONE_UUID, 0, LedgerEntry.Kind.DAMAGED, 5, 8, 9, -1, "", null, null);
         Samples samples = new Samples();
 
         ScrubMeters.collect(status, List.of(loss, loss), samples);

@@ -171,6 +171,7 @@ class OffloadRepairTest {
             assertThat(mirror.ledger())
                     .singleElement()
                     .returns(LedgerEntry.Kind.DAMAGED, LedgerEntry::kind)
+                    .returns(lost.object().key().path(), LedgerEntry::object)
                     .returns(lost.endOffset() - 1, LedgerEntry::lastOffset);
             List<Long> committed = new Contents(
                             0,

@@ -3,7 +3,7 @@ package io.kagami.mirror.core.align;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Something that could not be copied, or was cut. Its identity is (topic id, partition, kind, first offset, mark): a repeat is ignored.
+ * Something that could not be copied, or was cut. Its identity is (topic id, partition, kind, first offset, mark, object): a repeat is ignored.
  *
  * @param timeMs wall clock of the first writing
  * @param mark epoch or stop id that tells two entries at the same offset apart; -1 when there is none
@@ -12,6 +12,7 @@ import org.apache.kafka.common.Uuid;
  * @param bytes -1 when not known
  * @param action what was done, a sentence
  * @param salvaged where the bytes are, or null
+ * @param object the key of the lost object if a {@code DAMAGED} entry is about offloaded batches, or null
  */
 public record LedgerEntry(
         long timeMs,
@@ -25,7 +26,8 @@ public record LedgerEntry(
         long mark,
         long bytes,
         String action,
-        Salvaged salvaged) {
+        Salvaged salvaged,
+        String object) {
     /** What happened. */
     public enum Kind {
         /** The source removed records before they were copied. */
@@ -53,7 +55,7 @@ public record LedgerEntry(
         REPLICA_DIFFERS,
         /** Of an entry before it: that finding no longer applies. */
         REPAIRED,
-        /** Stored batches were damaged, and no intact copy was found. The mark counts the earlier losses of the same offsets, or is the negated round of a lost object. */
+        /** Stored batches were damaged, and no intact copy was found. The mark counts the earlier losses of the same offsets. */
         DAMAGED,
         /** The source deleted records of a compacted topic, or that a group may not have read. The mark is the end offset, or its complement if the salvage failed. */
         UNREAD_DELETED,
@@ -94,6 +96,7 @@ public record LedgerEntry(
                 mark,
                 -1,
                 "the " + kind + " entry for these offsets no longer applies: " + how,
+                null,
                 null);
     }
 
@@ -111,7 +114,8 @@ public record LedgerEntry(
                 mark + 1,
                 bytes,
                 action,
-                salvaged);
+                salvaged,
+                object);
     }
 
     /** What takes this entry back. */
@@ -129,6 +133,7 @@ public record LedgerEntry(
                 -1,
                 "the truncation for the " + kind
                         + " entry at this offset was cancelled; the records are still on the destination",
+                null,
                 null);
     }
 }
