@@ -47,13 +47,14 @@ public final class LedgerHandler {
         }
         Set<String> topics = new HashSet<>(request.topics());
         if (!request.receipts() && request.fromOffset() >= IncidentEntries.FIRST_OFFSET) {
+            boolean backedUp = cluster.image().bucket().isActive();
             IncidentEntries.Page page = IncidentEntries.page(cluster.image().incidents(), request.fromOffset());
             List<IncidentEntries.Entry> shown = page.entries().stream()
                     .filter(entry -> shows(entry.at().mirror(), entry.shared(), request.mirror(), access)
                             && (topics.isEmpty() || topics.contains(entry.at().topic())))
                     .toList();
             return respond(
-                    shown.stream().map(IncidentEntries.Entry::json).toList(),
+                    shown.stream().map(entry -> entry.json(backedUp)).toList(),
                     shown.stream().map(IncidentEntries.Entry::id).toList(),
                     page.nextOffset());
         }

@@ -22,6 +22,9 @@ public final class IncidentEntries {
     /** A page ends after the incident with which it reaches this many entries. */
     private static final int PAGE_ENTRIES = 500;
 
+    private static final String IN_POINTS =
+            "; the backup's earlier points may have what is lost, so recover one on another node with `kagami bucket recover --at` before they expire";
+
     /** @param at has an empty topic and the partition -1 if the entry is about the whole cluster */
     public record Entry(Incident incident, Affected at) {
         /** Whether the entry may concern any mirror. */
@@ -35,8 +38,9 @@ public final class IncidentEntries {
                     incident.number() + "/" + incident.timeMs() + "/" + at.topicId() + "/" + at.partition());
         }
 
-        public String json() {
-            return LedgerJson.write(incident, at, action());
+        /** @param backedUp whether the cluster has a backup */
+        public String json(boolean backedUp) {
+            return LedgerJson.write(incident, at, action() + (backedUp ? IN_POINTS : ""));
         }
 
         private String action() {

@@ -71,7 +71,7 @@ final class DirectoryAudit {
     /**
      * At a start: the hosted replicas without a log. None is known while a directory is offline, because it may have them.
      *
-     * @param hadRecords a single node reports only these, so that a crash before a log's creation is not recorded as a loss
+     * @param hadRecords a single node reports only these and those with a backup, so that a crash before a log's creation is not recorded as a loss
      */
     Set<PartitionId> missingLogs(Set<PartitionId> hadRecords) {
         ClusterImage image = images.get();
@@ -92,7 +92,8 @@ final class DirectoryAudit {
         }
         // A single node has no other copy to prefer, so it reports only a loss that is certain.
         if (image.brokers().singleNode()) {
-            missing.retainAll(hadRecords);
+            missing.removeIf(
+                    id -> !hadRecords.contains(id) && !image.bucket().head(id).hasOffsets());
         }
         return missing;
     }

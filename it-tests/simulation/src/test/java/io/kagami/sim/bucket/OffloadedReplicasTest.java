@@ -180,6 +180,8 @@ class OffloadedReplicasTest {
             loseAllLogs();
 
             assertRebuiltFrom(tiered.head());
+            assertThat(tiered.mirror.operator.cli("ledger", "--topics", TOPIC).out())
+                    .contains(nodes == 1 ? "LOG_LOST" : "UNCLEAN_ELECTION", "kagami bucket recover");
             assertThat(tiered.mirror.applications.produce(TOPIC, 0)).isGreaterThan(written);
             tiered.assertReadable(tiered.mirror.applications);
         });
