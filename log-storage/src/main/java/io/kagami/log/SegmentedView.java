@@ -141,13 +141,13 @@ final class SegmentedView implements LogView {
 
     @Override
     public Optional<ByteBuffer> producersAt(long offset) {
-        if (offset <= startOffset || isEvicted(offset)) {
+        if (offset <= startOffset || !isLocalFrom(offset)) {
             return Optional.empty();
         }
         try {
             ProducerSnapshots.Loaded stored = integrity.snapshots().load(offset);
             // A transaction in an older snapshot would stay open if its marker has expired.
-            boolean usable = stored != null && (stored.offset() >= removals.endOffset() || isEvicted(startOffset));
+            boolean usable = stored != null && (stored.offset() >= removals.endOffset() || !isLocalFrom(startOffset));
             if (stored != null && !usable) {
                 stored.table().discard();
             }
@@ -237,13 +237,9 @@ final class SegmentedView implements LogView {
 
     /** Throws if a record at or above the offset is evicted. */
     void requireLocal(long offset) {
-        if (isEvicted(offset)) {
+        if (!isLocalFrom(offset)) {
             throw notLocal();
         }
-    }
-
-    private boolean isEvicted(long offset) {
-        return Math.max(offset, startOffset) < evicted.endOffset();
     }
 
     RemoteLog remote() {
@@ -269,7 +265,7 @@ final class SegmentedView implements LogView {
     /** What retention chooses from: the chunks of the evicted range, and then the segments. */
     List<SegmentFacts> parts() {
         List<SegmentFacts> parts = new ArrayList<>();
-        if (isEvicted(startOffset)) {
+        if (!isLocalFrom(startOffset)) {
             for (SegmentFacts part : remote.map(copy -> copy.parts(startOffset, evicted.endOffset()))
                     .orElse(List.of(evicted().asSegment()))) {
                 // Format v0 has no timestamps, and must not count as old.
@@ -330,7 +326,7 @@ final class SegmentedView implements LogView {
         if (from == startOffset && from < localStartOffset()) {
             return sizeInBytes();
         }
-        if (isEvicted(from)) {
+        if (!isLocalFrom(from)) {
             return remote().sizeInBytes(from, evicted.endOffset()) + localSizeInBytes;
         }
         int first = segments.floor(from);
@@ -371,7 +367,7 @@ final class SegmentedView implements LogView {
         }
         Optional<TimestampOffset> local = Optional.ofNullable(best);
         long localMs = best == null ? -1 : best.timestampMs();
-        return isEvicted(startOffset) && localMs <= evicted.maxTimestampMs()
+        return !isLocalFrom(startOffset) && localMs <= evicted.maxTimestampMs()
                 ? remote().maxTimestamp(startOffset, evicted.endOffset())
                         .filter(found -> found.timestampMs() >= localMs)
                         .or(() -> local)
@@ -453,7 +449,7 @@ final class SegmentedView implements LogView {
         if (offset >= Math.min(upperOffset, endOffset)) {
             return Optional.empty();
         }
-        if (isEvicted(offset)) {
+        if (!isLocalFrom(offset)) {
             LogSlice found = remote().read(offset, evicted.endOffset(), upperOffset, bytesMax)
                     .orElse(null);
             if (found == null) {
@@ -551,7 +547,7 @@ final class SegmentedView implements LogView {
         if (offset <= startOffset || offset >= endOffset) {
             return Math.min(offset, endOffset);
         }
-        if (isEvicted(offset)) {
+        if (!isLocalFrom(offset)) {
             return remote().endOffset(startOffset, offset);
         }
         int index = segments.floor(offset);
@@ -568,7 +564,7 @@ final class SegmentedView implements LogView {
 
     @Override
     public Optional<LogSlice> batchAtOrAfter(long timestampMs) {
-        if (timestampMs <= evicted.maxTimestampMs() && isEvicted(startOffset)) {
+        if (timestampMs <= evicted.maxTimestampMs() && !isLocalFrom(startOffset)) {
             LogSlice found = remote().batchAtOrAfter(startOffset, evicted.endOffset(), timestampMs)
                     .orElse(null);
             if (found != null) {
@@ -626,7 +622,7 @@ final class SegmentedView implements LogView {
             for (Aborted entry : AbortedSearch.overlapping(segments, fromOffset, toOffset, countMax)) {
                 found.add(new AbortedTxn(entry.producerId(), entry.firstOffset(), entry.lastOffset()));
             }
-            if (isEvicted(fromOffset)) {
+            if (!isLocalFrom(fromOffset)) {
                 found.addAll(
                         remote().aborted(Math.max(fromOffset, startOffset), evicted.endOffset(), toOffset, countMax));
                 return found.stream()

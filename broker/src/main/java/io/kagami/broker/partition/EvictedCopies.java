@@ -88,16 +88,6 @@ final class EvictedCopies {
             limit = Math.min(limit, later.limit);
         }
         BucketHead head = image.bucket().head(id);
-        return limit >= head.endOffset()
-                ? head
-                : new BucketHead(
-                        head.revision(),
-                        head.generation(),
-                        head.startOffset(),
-                        Math.max(head.startOffset(), limit),
-                        head.chunks(),
-                        Optional.empty(),
-                        0,
-                        head.facts());
+        return limit >= head.endOffset() ? head : head.chunksBelow(limit);
     }
 }

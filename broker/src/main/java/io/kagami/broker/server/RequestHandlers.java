@@ -13,7 +13,6 @@ import io.kagami.broker.bucket.Backup;
 import io.kagami.broker.bucket.collect.Upkeep;
 import io.kagami.broker.bucket.read.BucketReads;
 import io.kagami.broker.bucket.round.OnlyCopy;
-import io.kagami.broker.bucket.store.ObjectStores;
 import io.kagami.broker.config.BrokerKey;
 import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.config.ListenerSecurityConfig;
@@ -222,10 +221,9 @@ public final class RequestHandlers {
         ListenerOffers offers =
                 new ListenerOffers(config, security, node.clocks().wall());
         calls.serve(LoginOffers.class, key -> () -> CompletableFuture.completedFuture(offers.list()));
-        Optional<OffloadedRanges> offloaded = bucketConfig()
-                .map(bucket -> started.add(
-                        "offloaded ranges",
-                        new OffloadedRanges(ObjectStores.open(bucket), cluster::image, storage.logs())));
+        Optional<OffloadedRanges> offloaded = storage.reads()
+                .map(reads -> started.add(
+                        "offloaded ranges", new OffloadedRanges(reads.store(), cluster::image, storage.logs())));
         started.add("retained segments", new RetainLoop(shards, storage.logs().newRetainedSegments(), offloaded))
                 .start();
         BrokerMirrors mirrors = started.add(
@@ -393,12 +391,8 @@ public final class RequestHandlers {
         }
     }
 
-    private Optional<BucketConfig> bucketConfig() {
-        return config.cluster().broker() ? BucketConfig.of(config) : Optional.empty();
-    }
-
     private Backup startBackup(NodeCalls calls, MirrorCredentials credentials) {
-        Optional<BucketConfig> bucket = bucketConfig();
+        Optional<BucketConfig> bucket = storage.reads().flatMap(any -> BucketConfig.of(config));
         if (config.cluster().broker()) {
             OnlyCopy.refuses(cluster.image(), bucket.map(BucketConfig::url).orElse(""))
                     .ifPresent(refusal -> {

@@ -3,6 +3,7 @@ package io.kagami.broker.bucket.format;
 import io.kagami.broker.metadata.core.ByteReader;
 import io.kagami.broker.metadata.core.ByteWriter;
 import io.kagami.broker.metadata.core.ChunkRef;
+import io.kagami.broker.partition.core.PrefixCodec;
 import io.kagami.log.AbortedTxn;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
@@ -111,16 +112,12 @@ public record ChunkSummary(
         out.list(aborts, abort -> out.int64(abort.producerId())
                 .int64(abort.firstOffset())
                 .int64(abort.lastOffset()));
-        out.list(epochs.entries(), entry -> out.int32(entry.epoch()).int64(entry.startOffset()));
+        PrefixCodec.writeEpochs(epochs, out);
         out.int64(batchesEnd).bytes(producersBefore).bytes(producersAfter);
     }
 
     static ChunkSummary read(ByteReader in) {
         List<AbortedTxn> aborts = in.list(() -> new AbortedTxn(in.int64(), in.int64(), in.int64()));
-        EpochHistory epochs = EpochHistory.EMPTY;
-        for (int left = in.int32(); left > 0; left--) {
-            epochs = epochs.assign(in.int32(), in.int64());
-        }
-        return new ChunkSummary(aborts, epochs, in.int64(), in.bytes(), in.bytes());
+        return new ChunkSummary(aborts, PrefixCodec.readEpochs(in), in.int64(), in.bytes(), in.bytes());
     }
 }

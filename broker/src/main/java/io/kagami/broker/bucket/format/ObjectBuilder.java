@@ -80,14 +80,6 @@ public final class ObjectBuilder {
         return summary;
     }
 
-    /** Stores a chunk that no producer or epoch precedes. */
-    public ChunkRef storeChunk(ObjectStore store, ObjectKey key) throws BucketException {
-        return storeChunk(
-                store,
-                key,
-                summary(EpochHistory.EMPTY, ChunkSummary.noProducers()).build());
-    }
-
     /** Stores the extents of a single partition. */
     public ChunkRef storeChunk(ObjectStore store, ObjectKey key, ChunkSummary summary) throws BucketException {
         Directory.Entry only = entries.values().iterator().next();

@@ -66,11 +66,6 @@ public final class BucketReads implements AutoCloseable {
         return new BucketReads(store, Limits.of(config), disks);
     }
 
-    /** For a tool, which writes no file. */
-    public static BucketReads inMemory(ObjectStore store) {
-        return of(store, key -> Long.parseLong(key.defaultValue()), List.of());
-    }
-
     public ObjectStore store() {
         return store;
     }

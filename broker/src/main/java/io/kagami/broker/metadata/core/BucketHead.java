@@ -86,18 +86,11 @@ public record BucketHead(
         return offloadedEnd > 0;
     }
 
-    /** The copy without what the replicas have too. */
-    BucketHead offloadedPart() {
-        return new BucketHead(
-                revision,
-                generation,
-                startOffset,
-                offloadedEnd,
-                chunks,
-                Optional.empty(),
-                0,
-                facts.within(startOffset, offloadedEnd, facts.startDigest),
-                offloadedEnd);
+    /** The copy without its tail, up to an offset that is at most its end offset. */
+    public BucketHead chunksBelow(long offset) {
+        long end = Math.max(startOffset, offset);
+        Facts kept = facts.within(startOffset, end, facts.startDigest);
+        return new BucketHead(revision, generation, startOffset, end, chunks, Optional.empty(), 0, kept, offloadedEnd);
     }
 
     /** Whether an upload may put this head in the other's place. It can lose offloaded offsets only by a higher start offset. */

@@ -102,7 +102,7 @@ public record BucketState(
         Map<PartitionId, BucketHead> kept = new HashMap<>();
         heads.forEach((id, head) -> {
             if (head.isOffloaded()) {
-                kept.put(id, head.offloadedPart().withRevision(index));
+                kept.put(id, head.chunksBelow(head.offloadedEnd()).withRevision(index));
             }
         });
         return new BucketState(

@@ -60,7 +60,6 @@ public final class OffloadedRanges implements AutoCloseable {
 
     private final ExecutorService handovers = Platform.current().newPool("retain-bucket", HANDOVER_THREADS);
 
-    /** It closes the store. */
     public OffloadedRanges(ObjectStore store, Supplier<ClusterImage> images, LogDirectories logs) {
         this.store = store;
         this.points = new Points(store);
@@ -83,16 +82,7 @@ public final class OffloadedRanges implements AutoCloseable {
         long start = Math.max(from, replica.view().startOffset());
         long end = Math.min(to, head.offloadedEnd());
         return head.startOffset() <= start && start < end && replica.settled()
-                ? Optional.of(new BucketHead(
-                        head.revision(),
-                        head.generation(),
-                        start,
-                        end,
-                        head.chunks(),
-                        Optional.empty(),
-                        0,
-                        head.facts(),
-                        end))
+                ? Optional.of(head.from(start).chunksBelow(end))
                 : Optional.empty();
     }
 
@@ -218,6 +208,5 @@ public final class OffloadedRanges implements AutoCloseable {
     public void close() {
         salvages.shutdown();
         handovers.shutdown();
-        store.close();
     }
 }

@@ -20,7 +20,7 @@ public final class PrefixCodec {
                 .int64(range.endOffset())
                 .int64(range.sizeInBytes())
                 .int64(range.maxTimestampMs());
-        out.list(range.epochs().entries(), entry -> out.int32(entry.epoch()).int64(entry.startOffset()));
+        writeEpochs(range.epochs(), out);
         byte[] body = out.bytes(prefix.producers().duplicate()).toBytes();
         return ByteBuffer.allocate(Integer.BYTES + body.length)
                 .putInt(crc(body))
@@ -36,10 +36,16 @@ public final class PrefixCodec {
             throw new CorruptRecordException("The leader sent a corrupt description of its offloaded records");
         }
         ByteReader in = new ByteReader(ByteBuffer.wrap(body));
-        return new LogPrefix(new EvictedRange(in.int64(), in.int64(), in.int64(), in.int64(), epochs(in)), in.bytes());
+        return new LogPrefix(
+                new EvictedRange(in.int64(), in.int64(), in.int64(), in.int64(), readEpochs(in)), in.bytes());
     }
 
-    private static EpochHistory epochs(ByteReader in) {
+    /** The chunks in a bucket store this layout too. */
+    public static void writeEpochs(EpochHistory epochs, ByteWriter out) {
+        out.list(epochs.entries(), entry -> out.int32(entry.epoch()).int64(entry.startOffset()));
+    }
+
+    public static EpochHistory readEpochs(ByteReader in) {
         EpochHistory epochs = EpochHistory.EMPTY;
         for (EpochHistory.Entry entry : in.list(() -> new EpochHistory.Entry(in.int32(), in.int64()))) {
             epochs = epochs.assign(entry.epoch(), entry.startOffset());

@@ -1,6 +1,7 @@
 package io.kagami.broker.bucket.collect;
 
 import io.kagami.broker.bucket.format.ChunkPages;
+import io.kagami.broker.bucket.format.ChunkSummary;
 import io.kagami.broker.bucket.format.ObjectBuilder;
 import io.kagami.broker.bucket.format.Point;
 import io.kagami.broker.bucket.format.PointKey;
@@ -11,8 +12,10 @@ import io.kagami.broker.metadata.core.ChunkList;
 import io.kagami.broker.metadata.core.ChunkRef;
 import io.kagami.broker.metadata.core.ClusterSnapshot;
 import io.kagami.broker.metadata.core.ClusterState;
+import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.broker.metadata.core.ObjectRef;
 import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.log.core.EpochHistory;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +28,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 /** Writes the objects and points of a cluster with one partition. Each offset has a batch of its own. */
 public final class StoredHistory {
     public static final long INTERVAL_MS = 30_000;
-    static final PartitionId PARTITION = new PartitionId(new Uuid(1, 2), 0);
+    public static final PartitionId PARTITION = new PartitionId(new Uuid(1, 2), 0);
 
     public long timeMs = 1_700_000_000_000L;
     public BucketHead head = BucketHead.NONE;
@@ -53,6 +56,14 @@ public final class StoredHistory {
         return builder;
     }
 
+    /** Stores a chunk that no producer or epoch precedes. */
+    public static ChunkRef storeChunk(ObjectBuilder object, ObjectStore store, ObjectKey key) throws BucketException {
+        return object.storeChunk(
+                store,
+                key,
+                object.summary(EpochHistory.EMPTY, ChunkSummary.noProducers()).build());
+    }
+
     private void set(long start, long end, ChunkList chunks, Optional<ObjectRef> tail) {
         head = new BucketHead(round, head.generation(), start, end, chunks, tail, 0, BucketHead.Facts.NONE);
     }
@@ -66,7 +77,7 @@ public final class StoredHistory {
     }
 
     public String chunk(long from, long to) throws BucketException {
-        ChunkRef chunk = batches(from, to, Optional.empty()).storeChunk(store, ObjectBuilder.newKey(prefix, round));
+        ChunkRef chunk = storeChunk(batches(from, to, Optional.empty()), store, ObjectBuilder.newKey(prefix, round));
         set(
                 head.startOffset(),
                 Math.max(to, head.endOffset()),

@@ -4,6 +4,7 @@ import static io.kagami.log.NotLocalException.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.broker.bucket.collect.StoredHistory;
 import io.kagami.broker.bucket.format.ObjectBuilder;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.metadata.core.ChunkList;
@@ -254,7 +255,7 @@ class BucketLogTest {
 
         ObjectBuilder replacement = new ObjectBuilder();
         replacement.add(StoredLog.ID, 1, 2, StoredLog.batch(1, 1, 10), Optional.empty());
-        stored.put(replacement.storeChunk(stored.bucket, ObjectBuilder.newKey("c", 2)));
+        stored.put(StoredHistory.storeChunk(replacement, stored.bucket, ObjectBuilder.newKey("c", 2)));
         assertThat(bytes(() -> log.read(1, 4, 4, 1))).contains(StoredLog.batch(1, 1, 10));
     }
 

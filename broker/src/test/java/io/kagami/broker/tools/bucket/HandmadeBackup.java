@@ -2,6 +2,7 @@ package io.kagami.broker.tools.bucket;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.bucket.collect.StoredHistory;
 import io.kagami.broker.bucket.format.ChunkPages;
 import io.kagami.broker.bucket.format.ObjectBuilder;
 import io.kagami.broker.bucket.format.Point;
@@ -109,7 +110,7 @@ final class HandmadeBackup {
         ObjectBuilder object = new ObjectBuilder();
         ends.put(id, from);
         add(object, id, batches);
-        ChunkRef chunk = object.storeChunk(store, ObjectBuilder.newKey(prefix, round));
+        ChunkRef chunk = StoredHistory.storeChunk(object, store, ObjectBuilder.newKey(prefix, round));
         setHead(id, ChunkPages.with(store, heads.get(id).chunks(), List.of(chunk), prefix, round), Optional.empty());
         return chunk.object().key().path();
     }

@@ -34,7 +34,7 @@ class OffloadMutantsTest extends MutantSuite {
                 mutant(
                         "a fetch omits the aborts of an evicted range",
                         Set.of(Invariant.OFFLOADED_READS, Invariant.ISOLATION),
-                        edit("log/SegmentedView", "if (isEvicted(fromOffset))", "if (countMax < 0)")),
+                        edit("log/SegmentedView", "if (!isLocalFrom(fromOffset))", "if (countMax < 0)")),
                 mutant(
                         "a time lookup skips the evicted range",
                         Set.of(Invariant.OFFLOADED_READS),
