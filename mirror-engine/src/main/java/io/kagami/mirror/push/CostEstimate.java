@@ -13,21 +13,34 @@ final class CostEstimate {
     /** Each downloads a whole extent. */
     private static final int BUCKET_SAMPLES = 8;
 
+    /** An estimate above half of the limit is repeated with this many times the samples. */
+    private static final int RECOUNT_FACTOR = 16;
+
     private CostEstimate() {}
 
     static PushCost of(LeaderLog log, PushProgress.Origin origin) {
+        PushCost first = sample(log, origin, 1);
+        return first.holes() > PushCost.HOLES_MAX / 2 && !first.isTooSparse()
+                ? sample(log, origin, RECOUNT_FACTOR)
+                : first;
+    }
+
+    private static PushCost sample(LeaderLog log, PushProgress.Origin origin, int factor) {
         long from = Math.max(origin.startOffset(), origin.fillOffset());
         long offset = Math.max(from, log.view().startOffset());
         long end = log.lastStableOffset();
-        double holes = (double) (offset - from);
-        double runs = Math.min(1, holes);
+        long counted = offset - from;
+        double extrapolated = 0;
+        double runs = counted > 0 ? 1 : 0;
         boolean cheap = log.view().isLocalFrom(from) || PushLag.bytesFrom(log, from) <= SAMPLES * SAMPLE_BYTES;
-        for (int left = cheap ? SAMPLES : BUCKET_SAMPLES; offset < end; left--) {
+        for (int left = factor * (cheap ? SAMPLES : BUCKET_SAMPLES); offset < end; left--) {
             Batches sample = Batches.await(log, offset, SAMPLE_BYTES);
             long next = Math.max(sample.nextOffset(), offset + (end - offset) / left);
-            double weight = (double) (next - offset) / (sample.nextOffset() - offset);
             LongSummaryStatistics gaps = gaps(sample, offset);
-            holes += weight * gaps.getSum();
+            // A single gap, such as a failover leaves, says nothing about the unread offsets.
+            double weight = gaps.getCount() > 1 ? (double) (next - offset) / (sample.nextOffset() - offset) : 1;
+            counted += gaps.getSum();
+            extrapolated += (weight - 1) * gaps.getSum();
             runs += weight * gaps.getCount();
             offset = next;
         }
@@ -35,8 +48,9 @@ final class CostEstimate {
                 Math.max(0, end - from),
                 PushLag.bytesFrom(log, from),
                 from - origin.startOffset(),
-                Math.round(holes),
-                Math.round(runs));
+                counted + Math.round(extrapolated),
+                Math.round(runs),
+                Math.round(extrapolated));
     }
 
     private static LongSummaryStatistics gaps(Batches sample, long from) {

@@ -12,9 +12,10 @@ import java.util.Optional;
  *
  * @param leading the offsets below the log start that an empty target is advanced by
  * @param holes the other offsets without a visible record, estimated from samples in a large log
+ * @param extrapolatedHoles those of them that no sample has shown; 0 from a node before format 9
  */
-public record PushCost(long offsets, long bytes, long leading, long holes, long holeRuns) {
-    public static final PushCost NONE = new PushCost(0, 0, 0, 0, 0);
+public record PushCost(long offsets, long bytes, long leading, long holes, long holeRuns, long extrapolatedHoles) {
+    public static final PushCost NONE = new PushCost(0, 0, 0, 0, 0, 0);
 
     /** Per partition. Each takes a Kafka broker several minutes. */
     public static final long LEADING_MAX = 1_000_000_000;
@@ -34,14 +35,20 @@ public record PushCost(long offsets, long bytes, long leading, long holes, long 
                 bytes + other.bytes,
                 leading + other.leading,
                 holes + other.holes,
-                holeRuns + other.holeRuns);
+                holeRuns + other.holeRuns,
+                extrapolatedHoles + other.extrapolatedHoles);
+    }
+
+    /** Only counted holes refuse a push, because samples can mislead. */
+    public boolean isTooSparse() {
+        return holes - extrapolatedHoles > HOLES_MAX;
     }
 
     public Optional<Notice> refusal(int partition) {
         if (leading > LEADING_MAX) {
             return Optional.of(StatusCode.PUSH_START_TOO_HIGH.of(partition, leading, LEADING_MAX));
         }
-        return holes > HOLES_MAX
+        return isTooSparse()
                 ? Optional.of(StatusCode.PUSH_TOO_SPARSE.of(partition, holes, HOLES_MAX))
                 : Optional.empty();
     }
