@@ -290,7 +290,7 @@ public enum BrokerKey {
             "-1",
             longs(-1),
             Update.READ_ONLY,
-            "Disk space for records that were read from the bucket; -1 derives it from the size of the disk."),
+            "Disk space for records that were read from the bucket; -1 takes an eighth of the free space, up to 1 GiB."),
     REMOTE_STORAGE(
             "remote.log.storage.system.enable",
             "false",

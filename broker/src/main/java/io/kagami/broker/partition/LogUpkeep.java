@@ -6,6 +6,7 @@ import io.kagami.log.PartitionLog;
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.Removal.Reason;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.cut.CutHold;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -92,6 +93,21 @@ public final class LogUpkeep {
                 .filter(each -> each.mode() != Mode.OFFLINE && each.backup().offloads())
                 .map(each -> new Evictable(each, holds))
                 .toList();
+    }
+
+    /** The replicas that lack records after their mirror's cut. After a recovery, their topics need not offload. */
+    public List<Replica> evictedBeyondCut() {
+        List<Replica> found = new ArrayList<>();
+        for (LocalPartition each : partitions) {
+            PartitionLog log = each.log();
+            if (log != null && !log.offline() && !log.view().evicted().isEmpty()) {
+                CutHold cut = holds.cut(each);
+                if (cut.isOfStoredCut() && cut.compactionOffset() < log.view().localStartOffset()) {
+                    found.add(each);
+                }
+            }
+        }
+        return found;
     }
 
     /** Leaves out the replicas with a pending truncation. */

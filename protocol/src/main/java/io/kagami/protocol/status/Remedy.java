@@ -159,13 +159,13 @@ public enum Remedy {
             "Unless another replica or the source had these records, the file is their last copy. Review it, and then move it out of the log directory"),
     FIX_DISK_AND_SCRUB("Check the node's disk and its log, and then run `kagami storage scrub`"),
     FIX_BACKUP(
-            "If that persists, the other findings about the backup name the cause. Mirroring and failovers do not depend on it"),
+            "If that persists, the other findings about the backup name the cause. Mirroring continues, but topics that offload fill the disks meanwhile"),
     KEEP_BUCKET_URL(
             "Start the node with that URL. To leave the bucket, first turn offloading off as in docs/operate/tiered-storage.md, and wait for the download and the next point"),
     RESTORE_BUCKET(
             "Check bucket.endpoint or the mount, and bring the objects back from their versions if they are missing"),
     COPY_INHERITED(
-            "Pin the point from which it was recovered again, and keep that pin until a take-over has copied the records"),
+            "Give that name to the recovered point again, with the command bucket pin. Otherwise the risk ends when the cluster has copied the records, which a frozen one does after its take-over"),
     CONFIRM_EMPTIED(
             "Check bucket.endpoint or the mount, and bring the objects back from their versions. If they are gone for good, store a small object named {marker} there, which starts their repair"),
     ALIGN_BUCKET_URL(

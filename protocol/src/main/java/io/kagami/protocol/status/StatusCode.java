@@ -640,7 +640,7 @@ public enum StatusCode {
     BACKUP_BACKLOG("older records are still being uploaded"),
     OFFLOAD_BEHIND("mirroring waits until the disks have offloaded older records to the bucket", Remedy.CHECK_BUCKET),
     OFFLOADED_BEYOND_CUT(
-            "a consistent failover needs the bucket, because the records after the cut do not fit on the disk"),
+            "a consistent failover needs the bucket, because some records after the cut are not on the disk"),
     BACKUP_UPLOAD_SLOW("the upload did not finish within the backup round", Remedy.CHECK_BUCKET),
     BACKUP_AWAITS_REPLICAS("not backed up until the replicas have confirmed the leader's log", Remedy.CHECK_ISR),
     BACKUP_LOG_UNREADABLE("the log cannot be read for the backup: {reason}", Remedy.CHECK_DISK),
@@ -662,6 +662,8 @@ public enum StatusCode {
     BACKUP_EMPTIED(
             "the backup has begun anew, because its last point under the prefix {prefix} has disappeared",
             Remedy.PROTECT_BUCKET),
+    BACKUP_QUORUM_RECOVERED(
+            "the backup has begun anew, because the metadata quorum was recovered", Remedy.REVIEW_OLD_BACKUP),
     BACKUP_FORKED(
             "the backup has begun anew, because {point} comes from a copy of this cluster, or its disks were rolled back",
             Remedy.REVIEW_OLD_BACKUP),
@@ -673,7 +675,7 @@ public enum StatusCode {
     BUCKET_MISCONFIGURED("the bucket cannot be used as it is configured: {reason}", Remedy.CORRECT_BUCKET),
     BUCKET_READS_FAIL("the readers of {partition} wait for records in the bucket: {reason}", Remedy.RESTORE_BUCKET),
     BUCKET_PIN_MISSING(
-            "the pin {pin} is gone, so records that this cluster still reads from another's backup can be collected",
+            "the pin {pin} is gone or keeps another point, so records that this cluster still reads from another's backup can be collected",
             Remedy.COPY_INHERITED),
     BUCKET_OBJECT_MISSING("the bucket lacks the object {key}"),
     BUCKET_OBJECT_DAMAGED("an object in the bucket is damaged: {reason}"),
@@ -883,7 +885,7 @@ public enum StatusCode {
     PUSH_CONFIGS_CONFLICT(
             "somebody else has set {configs} on the target, which would alter pushed records; undo that, or end the push with --off and start it again"),
     PUSH_EXCEEDS_RETENTION(
-            "with the markers for its holes, partition {partition} takes {bytes} bytes on the target, so retention.bytes={limit} would delete records;"
+            "with the markers for its holes, partition {partition} takes about {bytes} bytes on the target, so retention.bytes={limit} would delete records;"
                     + " raise it on this cluster, export the topic instead, or add --accept-config"),
     PUSH_MORE_PARTITIONS(
             "the topic has {target} partitions on the target and {partitions} on this cluster; end a running push with --off, and add the missing ones on this cluster"),

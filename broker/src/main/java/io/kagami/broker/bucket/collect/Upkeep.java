@@ -53,11 +53,15 @@ public final class Upkeep implements AutoCloseable {
     private final HistoryDamage history;
     private final Audit audit;
     private final RepairReader repairReader;
+    private final InheritedPin inheritedPin;
     private final ScheduledExecutorService requests = Platform.current().newLoop("bucket-audit");
-    private final ExecutorService workers = Platform.current().newPool("bucket-upkeep", 2);
+    private final ExecutorService workers = Platform.current().newPool("bucket-upkeep", 3);
     private final List<Job> jobs = List.of(
             new Job(this::collect, StatusCode.BACKUP_NOT_COLLECTED),
             new Job(this::findMissing, StatusCode.BACKUP_NOT_AUDITED));
+    /** It needs no round, because a frozen cluster has none. */
+    private final Job pinCheck = new Job(prefix -> checkInheritedPin(), StatusCode.BACKUP_NOT_AUDITED);
+
     private volatile Optional<Notice> unpinned = Optional.empty();
     private volatile List<Notice> pinNotices = List.of();
     /** The result for each pin since the last collection. */
@@ -105,6 +109,7 @@ public final class Upkeep implements AutoCloseable {
         this.store = store;
         this.config = config;
         this.cluster = cluster;
+        this.inheritedPin = new InheritedPin(store);
         this.history = new HistoryDamage(store, this::state, cluster, config);
         this.audit = new Audit(store, this::state, cluster, calls, config, history);
         this.repairReader =
@@ -128,12 +133,14 @@ public final class Upkeep implements AutoCloseable {
     }
 
     /** Starts the work that is due. The coordinator calls it whenever it has found no other cluster's point under the prefix. */
-    public synchronized void onRound(String prefix) {
-        for (Job job : jobs) {
-            if (nowMs() >= job.dueMs && !workers.isShutdown()) {
-                job.dueMs = Long.MAX_VALUE;
-                workers.execute(() -> job.run(prefix));
-            }
+    public void onRound(String prefix) {
+        jobs.forEach(job -> startIfDue(job, prefix));
+    }
+
+    private synchronized void startIfDue(Job job, String prefix) {
+        if (nowMs() >= job.dueMs && !workers.isShutdown()) {
+            job.dueMs = Long.MAX_VALUE;
+            workers.execute(() -> job.run(prefix));
         }
     }
 
@@ -191,25 +198,30 @@ public final class Upkeep implements AutoCloseable {
         pinNotices = notices.stream().limit(Texts.NAMES_MAX).toList();
     }
 
-    /** A frozen cluster audits no object, and would learn of a removed pin only from its readers. */
-    private void checkInheritedPin() {
+    private long checkInheritedPin() {
         ClusterImage image = cluster.image();
-        String name = Points.inheritedPinName(image.bucket().prefix());
         try {
-            boolean gone = Freeze.isFrozen(image)
-                    && image.bucket().hasOffloaded()
-                    && new Points(store).pinsNamed(name).isEmpty();
-            unpinned = gone ? Optional.of(StatusCode.BUCKET_PIN_MISSING.of(name)) : Optional.empty();
+            unpinned = inheritedPin.check(image.bucket());
         } catch (BucketException e) {
-            unpinned = Optional.of(e.notice());
+            // Otherwise the rounds report an outage.
+            if (Freeze.isFrozen(image) || e.isLoss()) {
+                unpinned = Optional.of(e.notice());
+            }
         }
+        return config.intervalMs();
     }
 
     private void requestUploads() {
+        ClusterImage image = cluster.image();
+        if (image.bucket().onlyCopy()
+                && (Freeze.isFrozen(image) || state().progress().coordinator() == cluster.nodeId())) {
+            startIfDue(pinCheck, image.bucket().prefix());
+        } else {
+            unpinned = Optional.empty();
+        }
         try {
             history.flush();
             audit.requestUploads();
-            checkInheritedPin();
         } catch (BucketException | RuntimeException e) {
             // The findings keep naming the ranges.
             LOG.atWarn()
@@ -220,7 +232,7 @@ public final class Upkeep implements AutoCloseable {
 
     public List<NodeFinding> findings() {
         List<NodeFinding> findings = new ArrayList<>(audit.findings());
-        unpinned.map(Upkeep::warning).ifPresent(findings::add);
+        unpinned.or(() -> pinCheck.failure).map(Upkeep::warning).ifPresent(findings::add);
         if (state().progress().coordinator() == cluster.nodeId()) {
             Stream.concat(jobs.stream().flatMap(job -> job.failure.stream()), pinNotices.stream())
                     .forEach(notice -> findings.add(warning(notice)));

@@ -9,6 +9,7 @@ import io.kagami.protocol.platform.Platform;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +22,8 @@ public record Points(ObjectStore store) {
     public static final Pattern PIN_NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
 
     private static final String PINS = "pins";
+    private static final String SPARES = "spare-pins";
+    private static final String HEADS_SUFFIX = ".heads";
     /** No name that a user can choose begins with it. */
     private static final String COMPANION = "_for-";
 
@@ -39,27 +42,40 @@ public record Points(ObjectStore store) {
 
     /** Such a pin may keep the only copy of records. */
     public static boolean isReserved(String name) {
-        return name.startsWith(INHERITED) || name.startsWith(KEPT);
+        return name.startsWith(INHERITED) || isKept(name);
+    }
+
+    /** Such a pin is stored twice, because nothing else lists its chunks. */
+    public static boolean isKept(String name) {
+        return name.startsWith(KEPT);
     }
 
     /**
      * A copy of a point, which never expires. Its key names the point, so that even a damaged pin tells what it protects.
      *
      * @param createdMs by the store's clock
+     * @param hasMetadata if not, it has only {@linkplain Points#pinHeads heads}, from which no cluster can be recovered
+     * @param spare whether it is the second copy of a {@linkplain Points#isKept kept} pin
      */
-    public record Pin(String name, PointKey point, long createdMs) {
+    public record Pin(String name, PointKey point, long createdMs, boolean hasMetadata, boolean spare) {
+        public Pin(String name, PointKey point, long createdMs) {
+            this(name, point, createdMs, true, false);
+        }
+
         public String path() {
-            return pinPath(name, point);
+            return (spare ? SPARES : PINS) + "/" + name + "/" + point.path() + (hasMetadata ? "" : HEADS_SUFFIX);
+        }
+
+        /** The paths under which it should be stored. */
+        public List<String> copies() {
+            return isKept(name)
+                    ? List.of(path(), new Pin(name, point, createdMs, hasMetadata, !spare).path())
+                    : List.of(path());
         }
 
         /** Whether the cluster has added it, because its point has offsets that a pinned one has lost. */
         public boolean isCompanion() {
             return name.startsWith(COMPANION);
-        }
-
-        /** If not, it has only {@linkplain Points#pinHeads heads}, from which no cluster can be recovered. */
-        public boolean hasMetadata() {
-            return point.nonce() != name.hashCode() || !isReserved(name);
         }
 
         /** All pins of a point share their companions. */
@@ -68,14 +84,10 @@ public record Points(ObjectStore store) {
         }
     }
 
-    private static String pinPath(String name, PointKey point) {
-        return PINS + "/" + name + "/" + point.path();
-    }
-
     /** The directories that may be a cluster's. A foreign one has no points. */
     public List<String> clusters() throws BucketException {
         return Stream.concat(store.directories().stream(), pins().stream().map(pin -> pin.point.prefix()))
-                .filter(prefix -> !prefix.equals(PINS))
+                .filter(prefix -> !prefix.equals(PINS) && !prefix.equals(SPARES))
                 .distinct()
                 .sorted()
                 .toList();
@@ -95,7 +107,10 @@ public record Points(ObjectStore store) {
     public List<PointKey> available(String prefix) throws BucketException {
         return Stream.concat(
                         list(prefix).stream(),
-                        pins(prefix).stream().filter(Pin::hasMetadata).map(Pin::point))
+                        pinsIn(PINS + "/").stream()
+                                .filter(Pin::hasMetadata)
+                                .map(Pin::point)
+                                .filter(key -> key.prefix().equals(prefix)))
                 .distinct()
                 .sorted(Comparator.comparingLong(PointKey::round))
                 .toList();
@@ -142,8 +157,14 @@ public record Points(ObjectStore store) {
         return found.get();
     }
 
+    /** With an entry for each stored copy. */
     public List<Pin> pins() throws BucketException {
-        return pinsIn(PINS + "/");
+        return withSpares("/");
+    }
+
+    private List<Pin> withSpares(String directory) throws BucketException {
+        return Stream.concat(pinsIn(PINS + directory).stream(), pinsIn(SPARES + directory).stream())
+                .toList();
     }
 
     private List<Pin> pinsIn(String directory) throws BucketException {
@@ -151,7 +172,10 @@ public record Points(ObjectStore store) {
         store.list(directory, "", entry -> {
             String[] parts = entry.key().split("/", 3);
             if (parts.length == 3) {
-                PointKey.parse(parts[2]).ifPresent(point -> pins.add(new Pin(parts[1], point, entry.modifiedMs())));
+                boolean hasMetadata = !parts[2].endsWith(HEADS_SUFFIX);
+                PointKey.parse(parts[2].substring(0, parts[2].length() - (hasMetadata ? 0 : HEADS_SUFFIX.length())))
+                        .ifPresent(point -> pins.add(
+                                new Pin(parts[1], point, entry.modifiedMs(), hasMetadata, parts[0].equals(SPARES))));
             }
             return true;
         });
@@ -162,9 +186,11 @@ public record Points(ObjectStore store) {
         return pins().stream().filter(pin -> pin.point.prefix().equals(prefix)).toList();
     }
 
-    /** Without the companions. */
+    /** One copy of each, and no companions. */
     public List<Pin> userPins(String prefix) throws BucketException {
-        return pins(prefix).stream().filter(pin -> !pin.isCompanion()).toList();
+        Map<Map.Entry<String, PointKey>, Pin> first = new LinkedHashMap<>();
+        pins(prefix).forEach(pin -> first.putIfAbsent(Map.entry(pin.name, pin.point), pin));
+        return first.values().stream().filter(pin -> !pin.isCompanion()).toList();
     }
 
     private List<Pin> pinsOf(PointKey key) throws BucketException {
@@ -173,8 +199,8 @@ public record Points(ObjectStore store) {
 
     public List<Pin> pinsNamed(String name) throws BucketException {
         // Each salvaged partition can have a pin. An arbitrary name must not become a path.
-        List<Pin> listed =
-                name.startsWith(KEPT) && PIN_NAME.matcher(name).matches() ? pinsIn(PINS + "/" + name + "/") : pins();
+        String directory = isReserved(name) && PIN_NAME.matcher(name).matches() ? "/" + name + "/" : "/";
+        List<Pin> listed = isKept(name) ? withSpares(directory) : pinsIn(PINS + directory);
         return listed.stream().filter(pin -> pin.name.equals(name)).toList();
     }
 
@@ -183,7 +209,7 @@ public record Points(ObjectStore store) {
      * sees a pin.
      */
     public void pin(String name, Point point) throws BucketException {
-        String path = pinPath(name, point.key());
+        String path = new Pin(name, point.key(), 0).path();
         List<Pin> earlier = pinsOf(point.key());
         if (earlier.stream().anyMatch(pin -> pin.name.equals(name))) {
             return;
@@ -205,15 +231,30 @@ public record Points(ObjectStore store) {
 
     /**
      * Keeps the objects of these heads, which must be parts of the cluster's current ones. No collector takes them before the history has passed.
+     * A repeated call only adds a missing copy.
      *
      * @param name a {@linkplain #isReserved reserved} one
      */
-    public Pin pinHeads(String name, BucketState bucket, Map<PartitionId, BucketHead> heads) throws BucketException {
+    public void pinHeads(String name, BucketState bucket, Map<PartitionId, BucketHead> heads) throws BucketException {
+        List<Pin> stored = pinsNamed(name);
         long nowMs = Math.max(0, Platform.current().wallClock().millis());
-        Pin pin = new Pin(name, new PointKey(bucket.prefix(), bucket.round(), nowMs, name.hashCode(), false), nowMs);
-        new Point(pin.point, 0, heads, Map.of(), ByteBuffer.allocate(0), ByteBuffer.allocate(0), Map.of())
-                .store(store, pin.path());
-        return pin;
+        Pin pin = stored.isEmpty()
+                ? new Pin(
+                        name,
+                        new PointKey(bucket.prefix(), bucket.round(), nowMs, name.hashCode(), false),
+                        nowMs,
+                        false,
+                        false)
+                : stored.get(0);
+        for (String path : pin.copies()) {
+            if (stored.stream().map(Pin::path).noneMatch(path::equals)) {
+                Point point = stored.isEmpty()
+                        ? new Point(
+                                pin.point, 0, heads, Map.of(), ByteBuffer.allocate(0), ByteBuffer.allocate(0), Map.of())
+                        : read(pin.point);
+                point.store(store, path);
+            }
+        }
     }
 
     public Point pinned(String name) throws BucketException {

@@ -98,7 +98,12 @@ public final class OffloadLoop implements AutoCloseable {
     }
 
     public List<NodeFinding> findings() {
-        return findings;
+        return Stream.concat(
+                        findings.stream(),
+                        finding(
+                                StatusCode.OFFLOADED_BEYOND_CUT,
+                                partitions.upkeep().evictedBeyondCut()))
+                .toList();
     }
 
     private CompletionStage<Void> onReport(int node, Report report) {
@@ -190,7 +195,6 @@ public final class OffloadLoop implements AutoCloseable {
         private final List<Range> due = new ArrayList<>();
         private final List<Range> urgent = new ArrayList<>();
         private final List<Replica> delayed = new ArrayList<>();
-        private final List<Replica> beyondCut = new ArrayList<>();
         private boolean lacksRoom;
 
         /** Returns whether a disk of the cluster needs room. */
@@ -202,10 +206,7 @@ public final class OffloadLoop implements AutoCloseable {
                     .collect(Collectors.groupingBy(Evictable::space, LinkedHashMap::new, Collectors.toList()))
                     .forEach(this::visit);
             partitions.uploadGate().rooms(rooms);
-            findings = Stream.concat(
-                            finding(StatusCode.OFFLOAD_BEHIND, delayed),
-                            finding(StatusCode.OFFLOADED_BEYOND_CUT, beyondCut))
-                    .toList();
+            findings = finding(StatusCode.OFFLOAD_BEHIND, delayed).toList();
             List<Range> needed = Stream.concat(urgent.stream(), reported(Report::urgent))
                     .filter(range -> led.contains(range.partition()))
                     .toList();
@@ -261,9 +262,6 @@ public final class OffloadLoop implements AutoCloseable {
             // A failover reads from the batch before the cut on. This hold must yield, because a cut can wait for a
             // whole catch-up.
             CutHold cut = log.cut();
-            if (cut.isOfStoredCut() && !view.evicted().isEmpty() && cut.compactionOffset() < localStart) {
-                beyondCut.add(log.replica());
-            }
             long licensed = Math.min(licensedEnd(log), lostFrom);
             long preferred = Math.min(licensed, Math.min(betterFrom, cut.compactionOffset() - 1));
             return licences.isFailing()

@@ -19,8 +19,12 @@ import java.util.Optional;
  * @param lost why the heads can no longer be trusted
  */
 record Ownership(Optional<String> newest, Optional<Notice> lost) {
-    /** Lists all claimed rounds, because a copy of the cluster may store its point late. It usually takes one request. */
-    static Ownership of(ObjectStore store, BucketState bucket) throws BucketException {
+    /**
+     * Lists all claimed rounds, because a copy of the cluster may store its point late. It usually takes one request.
+     *
+     * @param recoveryIndex a recovery of the quorum has dropped the claims below it
+     */
+    static Ownership of(ObjectStore store, BucketState bucket, long recoveryIndex) throws BucketException {
         long from = bucket.claimedFrom();
         List<PointKey> points = list(store, bucket, from);
         if (points.isEmpty() && from > 0) {
@@ -28,7 +32,10 @@ record Ownership(Optional<String> newest, Optional<Notice> lost) {
         }
         Optional<PointKey> last = points.stream().reduce((earlier, later) -> later);
         Optional<Notice> lost = last.filter(point -> isForeign(point, bucket))
-                .map(point -> StatusCode.BACKUP_FORKED.of(point.path()).with("prefix", bucket.prefix()));
+                .map(point -> point.round() < recoveryIndex
+                        ? StatusCode.BACKUP_QUORUM_RECOVERED.of()
+                        : StatusCode.BACKUP_FORKED.of(point.path()))
+                .map(reason -> reason.with("prefix", bucket.prefix()));
         // Whatever has removed the last point may have removed its packs too.
         if (last.map(PointKey::round).orElse(0L) < bucket.progress().storedRound()) {
             lost = lost.or(() -> Optional.of(StatusCode.BACKUP_EMPTIED.of(bucket.prefix())));

@@ -192,7 +192,9 @@ final class Round {
     }
 
     private Ownership inspect(BucketState bucket) throws Failed, InterruptedException {
-        Ownership ownership = await(access.send(BucketAccess.READ_TIMEOUT_MS, store -> Ownership.of(store, bucket)));
+        Ownership ownership = await(access.send(
+                BucketAccess.READ_TIMEOUT_MS,
+                store -> Ownership.of(store, bucket, image.incidents().recoveryIndex())));
         if (ownership.lost().isPresent()
                 && ownership.newest().isEmpty()
                 && isDirectory()
@@ -247,8 +249,10 @@ final class Round {
         }
         BucketState bucket = current.bucket();
         if (bucket.hasOffloaded()) {
-            await(access.send(WRITE_TIMEOUT_MS, store -> new Points(store)
-                    .pinHeads(Points.inheritedPinName(heir), bucket, OnlyCopy.offloaded(bucket.heads()))));
+            await(access.send(WRITE_TIMEOUT_MS, store -> {
+                new Points(store).pinHeads(Points.inheritedPinName(heir), bucket, OnlyCopy.offloaded(bucket.heads()));
+                return null;
+            }));
         }
     }
 

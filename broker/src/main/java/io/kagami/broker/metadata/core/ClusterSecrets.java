@@ -13,13 +13,13 @@ import java.util.function.Predicate;
 /**
  * Separates a state from the secrets that it has in clear text: SCRAM credentials and broker configs. Those of mirrors are always encrypted.
  *
- * @param rest has neither these secrets nor a {@link BucketState}
+ * @param rest lacks these secrets, and all of the {@link BucketState} but its loss
  * @param records put the secrets back
  */
 public record ClusterSecrets(ClusterState rest, List<ClusterRecord> records) {
     public static ClusterSecrets of(ClusterState state, Predicate<String> secretBrokerKey) {
         Change rest = new Change(state, state.index());
-        rest.bucket = BucketState.NONE;
+        rest.bucket = BucketState.NONE.with(state.bucket().loss());
         SecurityState security = state.security();
         rest.security = security.withoutUsers();
         List<ClusterRecord> records = new ArrayList<>();

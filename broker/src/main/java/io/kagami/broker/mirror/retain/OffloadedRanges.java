@@ -128,7 +128,7 @@ public final class OffloadedRanges implements AutoCloseable {
                                         batches.range().endOffset(),
                                         batches.range().sizeInBytes())
                                 .header(),
-                        () -> pin(pin, bucket, id, head)));
+                        () -> points.pinHeads(pin, bucket, Map.of(id, head))));
     }
 
     /** A repeated attempt, and another replica, arrive at the same name. */
@@ -141,12 +141,6 @@ public final class OffloadedRanges implements AutoCloseable {
         return pinName("handover", key.topicId(), key.partition(), key.id(), span.from(), span.to());
     }
 
-    private void pin(String name, BucketState bucket, PartitionId id, BucketHead head) throws BucketException {
-        if (points.pinsNamed(name).isEmpty()) {
-            points.pinHeads(name, bucket, Map.of(id, head));
-        }
-    }
-
     /** Pins all that is offloaded of a handover's range, because links to the local part would leave the copy-back no space. */
     CompletableFuture<PinnedRange> retain(Partition replica, TailId key, Span gap) {
         return call(handovers, () -> {
@@ -157,7 +151,7 @@ public final class OffloadedRanges implements AutoCloseable {
             BucketReader reader = new BucketReader(store);
             reader.pieces(idOf(replica), ChunkPrefixes.chunkAt(reader, idOf(replica), head, head.endOffset() - 1));
             String pin = pinName(key, new Span(gap.from(), head.endOffset()));
-            pin(pin, bucket, idOf(replica), head);
+            points.pinHeads(pin, bucket, Map.of(idOf(replica), head));
             return new PinnedRange(
                     pin,
                     new PinnedLog(store, pin).startOffset(),

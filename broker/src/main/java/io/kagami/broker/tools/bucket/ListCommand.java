@@ -14,9 +14,12 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiPredicate;
+import java.util.function.Function;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -24,6 +27,8 @@ import picocli.CommandLine.Option;
 final class ListCommand implements BucketCommand.Subcommand {
     private static final int PERIODS_SHOWN = 10;
     private static final int NAMES_SHOWN = 5;
+    private static final int POINTS_READ_MAX = 10;
+    private static final String SUSPECT = "  may be DAMAGED";
 
     @Option(names = "--all")
     private boolean all;
@@ -60,24 +65,27 @@ final class ListCommand implements BucketCommand.Subcommand {
         PointKey newest = points.get(points.size() - 1);
         Map<String, Object> json = Report.object("cluster", newest.prefix(), "mirrors", null, "topics", null);
         lines.add("Cluster " + Printable.of(newest.prefix()));
-        addContent(session, newest, json);
+        Set<PointKey> suspects = inspect(session, points, json);
+        Function<PointKey, String> mark = point -> suspects.contains(point) ? SUSPECT : "";
         List<PointKey> complete = points.stream().filter(PointKey::complete).toList();
         if (all) {
-            points.forEach(point -> lines.add("  " + Times.format(point.timeMs()) + "  " + Printable.of(point.path())));
+            points.forEach(point -> lines.add(
+                    "  " + Times.format(point.timeMs()) + "  " + Printable.of(point.path()) + mark.apply(point)));
         } else {
-            addPeriods(complete, Report.gapless(points, session.config().intervalMs()));
+            addPeriods(complete, Report.gapless(points, session.config().intervalMs()), suspects);
         }
         lines.add(
                 complete.isEmpty()
                         ? "  No point is complete."
-                        : "  Newest complete point: " + age(complete.get(complete.size() - 1)));
+                        : "  Newest complete point: " + age(complete.get(complete.size() - 1))
+                                + mark.apply(complete.get(complete.size() - 1)));
         if (complete.size() < points.size()) {
             lines.add("  Incomplete: " + Report.count(points.size() - complete.size(), "point")
                     + (newest.complete() ? "" : ", the newest " + age(newest)));
         }
         List<Points.Pin> pins = session.points().userPins(newest.prefix());
         pins.forEach(pin -> lines.add("  Pin " + Printable.of(pin.name()) + ": "
-                + Times.format(pin.point().timeMs())));
+                + Times.format(pin.point().timeMs()) + mark.apply(pin.point())));
         lines.add("");
         json.put(
                 "pins",
@@ -85,41 +93,77 @@ final class ListCommand implements BucketCommand.Subcommand {
                         .map(pin -> Report.object(
                                 "name", pin.name(), "createdMs", pin.createdMs(), "point", Report.json(pin.point())))
                         .toList());
-        json.put("points", points.stream().map(Report::json).toList());
+        json.put(
+                "points",
+                points.stream()
+                        .map(point -> {
+                            Map<String, Object> row = Report.json(point);
+                            row.put("suspect", suspects.contains(point));
+                            return row;
+                        })
+                        .toList());
         return json;
     }
 
-    /** People know a cluster by its mirrors and topics. */
-    private void addContent(BucketSession session, PointKey key, Map<String, Object> json) throws BucketException {
-        try {
-            ClusterImage image = PointState.withoutSecrets(session.points().read(key));
-            List<String> mirrors = image.mirrors().keySet().stream().sorted().toList();
-            List<String> topics = image.topics().values().stream()
-                    .map(TopicImage::name)
-                    .filter(name -> !OwnTopics.contains(name))
-                    .sorted()
-                    .toList();
-            json.putAll(Map.of("mirrors", mirrors, "topics", topics));
-            lines.add(
-                    "  Mirrors: " + (mirrors.isEmpty() ? "none" : Printable.list(mirrors, Printable::of, NAMES_SHOWN)));
-            lines.add("  Topics: " + (topics.isEmpty() ? "none" : Printable.list(topics, Printable::of, NAMES_SHOWN)));
-        } catch (BucketException e) {
-            if (!e.isLoss() && e.kind() != BucketException.Kind.UNSUPPORTED) {
-                throw e;
+    /** Describes the newest readable point. Returns the later ones, and those that may need an object whose loss it records. */
+    private Set<PointKey> inspect(BucketSession session, List<PointKey> points, Map<String, Object> json)
+            throws BucketException {
+        Set<PointKey> suspects = new HashSet<>();
+        for (int i = points.size() - 1; i >= Math.max(0, points.size() - POINTS_READ_MAX); i--) {
+            try {
+                ClusterImage image = PointState.withoutSecrets(session.points().read(points.get(i)));
+                addContent(image, json);
+                image.bucket().loss().ifPresent(loss -> {
+                    lines.add(
+                            "  Lost objects, such as " + Printable.of(loss.key().path()));
+                    // A point has the metadata from before its round, so the loss may have lasted into the next one.
+                    long affected = points.stream()
+                            .filter(point -> point.round() <= loss.round())
+                            .count();
+                    points.stream().limit(affected + 1).forEach(suspects::add);
+                });
+                break;
+            } catch (BucketException e) {
+                lines.add("  A point is unreadable: " + Printable.text(e.getMessage()));
+                if (e.kind() == BucketException.Kind.UNSUPPORTED) {
+                    break;
+                }
+                e.requireLoss();
+                suspects.add(points.get(i));
             }
-            lines.add("  The newest point is unreadable: " + Printable.text(e.getMessage()));
         }
+        return suspects;
     }
 
-    private void addPeriods(List<PointKey> complete, BiPredicate<PointKey, PointKey> gapless) {
-        List<List<PointKey>> periods = Report.runs(complete, gapless);
+    /** People know a cluster by its mirrors and topics. */
+    private void addContent(ClusterImage image, Map<String, Object> json) {
+        List<String> mirrors = image.mirrors().keySet().stream().sorted().toList();
+        List<String> topics = image.topics().values().stream()
+                .map(TopicImage::name)
+                .filter(name -> !OwnTopics.contains(name))
+                .sorted()
+                .toList();
+        json.putAll(Map.of("mirrors", mirrors, "topics", topics));
+        lines.add("  Mirrors: " + (mirrors.isEmpty() ? "none" : Printable.list(mirrors, Printable::of, NAMES_SHOWN)));
+        lines.add("  Topics: " + (topics.isEmpty() ? "none" : Printable.list(topics, Printable::of, NAMES_SHOWN)));
+    }
+
+    private void addPeriods(List<PointKey> complete, BiPredicate<PointKey, PointKey> gapless, Set<PointKey> suspects) {
+        Function<List<PointKey>, String> mark = run -> run.stream().anyMatch(suspects::contains) ? SUSPECT : "";
+        List<List<PointKey>> periods = Report.runs(
+                complete, gapless.and((older, newer) -> suspects.contains(older) == suspects.contains(newer)));
         int merged = periods.size() > PERIODS_SHOWN ? periods.size() - PERIODS_SHOWN + 1 : 0;
         if (merged > 0) {
-            lines.add(Report.span(
-                            periods.stream().limit(merged).flatMap(List::stream).toList()) + ", with "
-                    + Report.count(merged - 1, "gap") + " (see --all)");
+            List<PointKey> oldest =
+                    periods.stream().limit(merged).flatMap(List::stream).toList();
+            lines.add(Report.span(oldest) + ", with "
+                    + Report.count(Report.runs(oldest, gapless).size() - 1, "gap") + " (see --all)"
+                    + mark.apply(oldest));
         }
-        periods.stream().skip(merged).map(Report::span).forEach(lines::add);
+        periods.stream()
+                .skip(merged)
+                .map(run -> Report.span(run) + mark.apply(run))
+                .forEach(lines::add);
     }
 
     private static String age(PointKey point) {

@@ -78,7 +78,7 @@ final class PinCommand implements BucketCommand.Subcommand {
         if (name.equalsIgnoreCase("latest")) {
             throw CommandRefused.usage("latest means the newest point. Choose another name.");
         }
-        if (Points.isReserved(name)) {
+        if (Points.isKept(name)) {
             throw CommandRefused.usage("clusters use that name's prefix for their own pins. Choose another name.");
         }
         Point point = PointChoice.of(session, at, each -> each.key().complete()).point();

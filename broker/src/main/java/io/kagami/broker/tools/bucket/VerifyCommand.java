@@ -119,13 +119,31 @@ final class VerifyCommand implements BucketCommand.Subcommand {
     }
 
     private void verifyPins(BucketSession session, String prefix, Progress progress) throws IOException {
-        for (Points.Pin pin : session.points().pins(prefix)) {
+        for (Points.Pin pin : session.points().userPins(prefix)) {
             if (!pin.hasMetadata()) {
                 try (Verification verification = new Verification(session.store(), progress::add)) {
-                    verify(session, verification, pin.point()).ifPresent(state -> pins.put(pin.name(), state));
+                    List<BucketException> lostCopies = lostCopies(session.store(), pin);
+                    verify(session, verification, pin.point()).ifPresent(state -> {
+                        lostCopies.forEach(loss ->
+                                add(loss, lostCopies.size() < pin.copies().size()));
+                        pins.put(
+                                pin.name(), state == State.INTACT && !lostCopies.isEmpty() ? State.SUBSTITUTED : state);
+                    });
                 }
             }
         }
+    }
+
+    private static List<BucketException> lostCopies(ObjectStore store, Points.Pin pin) throws BucketException {
+        List<BucketException> losses = new ArrayList<>();
+        for (String path : pin.copies()) {
+            try {
+                Point.load(store, path);
+            } catch (BucketException e) {
+                losses.add(e.requireLoss());
+            }
+        }
+        return losses;
     }
 
     /** A point that expires meanwhile is left out, because its objects are being collected. */
@@ -143,16 +161,20 @@ final class VerifyCommand implements BucketCommand.Subcommand {
         } catch (BucketException e) {
             e.requireLoss();
             if (e.kind() == BucketException.Kind.DAMAGED) {
-                add(
-                        e.key(),
-                        new LostObject(
-                                Report.object("key", e.key(), "fault", e.kind().name(), "substituted", false),
-                                Printable.text(e.getMessage()),
-                                false));
+                add(e, false);
                 return Optional.of(State.DAMAGED);
             }
             return Optional.empty();
         }
+    }
+
+    private void add(BucketException loss, boolean substituted) {
+        add(
+                loss.key(),
+                new LostObject(
+                        Report.object("key", loss.key(), "fault", loss.kind().name(), "substituted", substituted),
+                        Printable.text(loss.getMessage()),
+                        substituted));
     }
 
     private void add(Damage damage, Point point) throws BucketException {

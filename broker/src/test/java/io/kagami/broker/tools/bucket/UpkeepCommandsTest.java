@@ -204,4 +204,25 @@ class UpkeepCommandsTest {
         store.objects.keySet().removeIf(key -> key.startsWith("b.1/"));
         assertThat(column(1, "verify --cluster a", "pins", "state")).containsExactly("DAMAGED");
     }
+
+    @Test
+    void verifyNamesALostCopyOfAKeptPinButNotAReleasedPin() throws IOException {
+        history.run(3, true);
+        Points points = new Points(store);
+        String name = Points.keptPinName("salvage");
+        BucketState bucket = BucketState.inheriting(new BucketState.Target("", "a.1", 0, List.of()), Map.of(), 1_000);
+        points.pinHeads(name, bucket, points.read(points.list("a.1").get(2)).heads());
+        assertThat(points.pinsNamed(name)).hasSize(2).noneMatch(Points.Pin::hasMetadata);
+        assertThat(points.clusters()).containsExactly("a.1");
+        for (Points.Pin copy : points.pinsNamed(name)) {
+            store.objects.remove(copy.path());
+            assertThat(column(0, "verify", "pins", "state")).containsExactly("SUBSTITUTED");
+            assertThat(column(0, "verify", "lostObjects", "key")).containsExactly(copy.path());
+            points.pinHeads(name, bucket, Map.of());
+            assertThat(column(0, "verify", "pins", "state")).containsExactly("INTACT");
+        }
+        assertThat(points.pinned(name).heads()).hasSize(1);
+        run(0, "pin " + name + " --off --accept-loss");
+        assertThat(column(0, "verify", "pins", "state")).isEmpty();
+    }
 }

@@ -10,6 +10,7 @@ import io.kagami.cli.CliAccess;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.align.Salvaged;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.Seeds;
 import io.kagami.sim.mirror.Operator.CliResult;
 import io.kagami.sim.runtime.Threshold;
@@ -116,6 +117,9 @@ class OffloadedMirrorTest {
             o.mirror.run(HISTORY_PASSED_MS);
 
             assertThat(pins(o)).hasSize(pinned ? 1 : 0);
+            // The spare keeps the records.
+            pins(o).forEach(o.bucket::lose);
+            o.mirror.run(5_000);
             assertThat(salvagedOffsets(o)).isEqualTo(recordsBelow(43));
             assertThat(salvage(o, "read FILE").exitCode()).isEqualTo(pinned ? 1 : 0);
             CliResult list = salvage(
@@ -252,6 +256,32 @@ class OffloadedMirrorTest {
                     assertThat(o.mirror.applications.countCommitted(OffloadWorld.PARTITION))
                             .isEqualTo(3);
                     assertThat(salvagedOffsets(o)).contains(8L, 10L);
+                }));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aRecoveryThatLeavesRecordsAfterTheCutInTheBucketIsReported(boolean lazy) {
+        Seeds.forEach(
+                1,
+                seed -> World.run(seed, world -> {
+                    OffloadWorld o = new OffloadWorld(world, 1, Map.of());
+                    world.scheduler().hooks().lower(Threshold.SMALL_LOGS_BYTES, 1);
+                    new Target(o.mirror.source);
+                    TransactionalId producer = new Transactions(o.mirror.source).register("bank", 7_000, 0, 2);
+                    producer.initialize();
+                    o.mirror.configs.putAll(Map.of("failover.consistent", "true", "topics.include", TOPIC));
+                    o.mirror.startMirror();
+                    commitThree(o, producer);
+                    o.mirror.source.logs("__transaction_state").forEach(log -> log.delayMs = 600_000);
+                    commitThree(o, producer);
+                    Recovered copy = new Recovered(world, "copy", o.settings)
+                            .open(o.bucket.awaitPoint(), lazy ? new String[0] : new String[] {"--download"});
+                    o.mirror.run(10_000);
+                    o.mirror.operator.via(copy.node, () -> assertThat(
+                                    o.mirror.operator.check(".*").findings())
+                            .filteredOn(found -> found.notice().is(StatusCode.OFFLOADED_BEYOND_CUT))
+                            .hasSize(lazy ? 1 : 0));
                 }));
     }
 

@@ -7,12 +7,15 @@ import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.round.OnlyCopy;
 import io.kagami.broker.metadata.core.BucketState;
+import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.JsonText;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.fault.MajorityLoss;
 import io.kagami.sim.mirror.Applications;
 import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.world.Node;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -88,6 +91,9 @@ class OnlyCopyTest {
             String prefix = state(tiered).prefix();
             MajorityLoss.recoverOn(tiered.world, tiered.world.node(1));
             assertInherits(tiered, prefix);
+            assertThat(state(tiered).target().reasons())
+                    .singleElement()
+                    .matches(reason -> reason.is(StatusCode.BACKUP_QUORUM_RECOVERED));
         });
     }
 
@@ -190,6 +196,87 @@ class OnlyCopyTest {
                         .isZero();
             });
             assertThat(read(copy.applications, end)).isEqualTo(read(tiered.mirror.applications, end));
+        });
+    }
+
+    private static boolean missesPin(OffloadWorld tiered) {
+        tiered.mirror.run(4_000);
+        return tiered.mirror.operator.check(".*").findings().stream()
+                .anyMatch(found -> found.notice().is(StatusCode.BUCKET_PIN_MISSING));
+    }
+
+    @Test
+    void aMissingPinIsReportedUntilItsPointIsPinnedAgainOrTheRecordsAreCopied() {
+        OffloadWorld.simulate(1, Map.of("bucket.history.ms", "600000"), tiered -> {
+            PointKey older = tiered.bucket.awaitPoint();
+            tiered.append(12);
+            tiered.evictAll();
+            PointKey point = tiered.bucket.awaitPoint();
+            Recovered copy = new Recovered(tiered.world, "copy", tiered.settings).open(point);
+            String prefix = copy.node.cluster().image().bucket().prefix();
+            String pin = Points.inheritedPinName(prefix);
+            tiered.mirror.operator.via(copy.node, () -> {
+                List<String> listed = new ArrayList<>();
+                tiered.bucket.faults = call -> {
+                    if (call.machine().equals(copy.node.machine()) && call.operation() == SimBucket.Operation.LIST) {
+                        listed.add(call.key());
+                    }
+                    return SimBucket.Result.SUCCESS;
+                };
+                assertThat(missesPin(tiered)).isFalse();
+                assertThat(listed).contains("pins/" + pin + "/").doesNotContain("pins/");
+                for (PointKey chosen : List.of(older, point)) {
+                    assertThat(copy.run("pin", pin, "--off", "--accept-loss").exitCode())
+                            .isZero();
+                    assertThat(copy.run("pin", pin, "--at", chosen.path()).exitCode())
+                            .isZero();
+                    assertThat(missesPin(tiered)).isEqualTo(chosen.equals(older));
+                }
+                tiered.bucket.faults = call -> call.operation() == SimBucket.Operation.PUT
+                                && call.key().startsWith(prefix)
+                        ? SimBucket.Result.DENIED
+                        : SimBucket.Result.SUCCESS;
+                assertThat(tiered.mirror
+                                .operator
+                                .cli("bucket", "take-over", "--yes")
+                                .exitCode())
+                        .isZero();
+                assertThat(copy.run("pin", pin, "--off", "--accept-loss").exitCode())
+                        .isZero();
+                assertThat(missesPin(tiered)).isTrue();
+                tiered.bucket.faults = call -> SimBucket.Result.SUCCESS;
+                tiered.mirror.run(30_000);
+                assertThat(missesPin(tiered)).isFalse();
+            });
+        });
+    }
+
+    /** Whether {@code bucket list} suspects each point, oldest first. */
+    private static List<Object> suspects(Recovered admin) {
+        Map<?, ?> json = (Map<?, ?>) JsonText.read(admin.run("list", "--json").out());
+        Map<?, ?> cluster = (Map<?, ?>) ((List<?>) json.get("clusters")).get(0);
+        return ((List<?>) cluster.get("points"))
+                .stream()
+                        .<Object>map(point -> ((Map<?, ?>) point).get("suspect"))
+                        .toList();
+    }
+
+    @Test
+    void theListMarksThePointsThatMayNeedALostObject() {
+        OffloadWorld.simulate(1, Map.of("bucket.history.ms", "600000"), tiered -> {
+            Recovered admin = new Recovered(tiered.world, "admin", tiered.settings);
+            assertThat(suspects(admin)).containsOnly(false);
+            tiered.bucket.keys().stream()
+                    .filter(key -> ObjectKey.parse(key).isPresent())
+                    .forEach(tiered.bucket::lose);
+            tiered.assertReadable(tiered.mirror.applications);
+            tiered.mirror.run(40_000);
+            assertThat(suspects(admin)).startsWith(true).endsWith(false);
+            PointKey newest = tiered.bucket.awaitPoint();
+            tiered.bucket.faults = call ->
+                    call.operation() == SimBucket.Operation.PUT ? SimBucket.Result.DENIED : SimBucket.Result.SUCCESS;
+            tiered.bucket.corrupt(newest.path());
+            assertThat(suspects(admin)).startsWith(true).endsWith(false, true);
         });
     }
 

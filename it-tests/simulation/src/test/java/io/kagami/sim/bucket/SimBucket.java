@@ -172,7 +172,7 @@ public final class SimBucket {
     }
 
     static boolean isPin(String key) {
-        return key.startsWith("pins/");
+        return key.startsWith("pins/") || key.startsWith("spare-pins/");
     }
 
     void delete(Call call) {

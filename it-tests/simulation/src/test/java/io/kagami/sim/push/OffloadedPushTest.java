@@ -64,7 +64,7 @@ class OffloadedPushTest {
     }
 
     private boolean isPinned() {
-        return bucket.keys().stream().anyMatch(key -> key.startsWith("pins/"));
+        return bucket.keys().stream().anyMatch(key -> key.contains("pins/"));
     }
 
     /** The target serves nothing of what was pushed, and the points that had it expire. */
