@@ -115,8 +115,13 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.leaders = new PartitionLeaders(mirror, peers);
         this.lags = new LagMemory(mirror);
         this.syncs = new Syncs(mirror, source, leaders, configs, lags::nowMs);
-        this.starter =
-                new TopicStarter(mirror, source, leaders::previewTruncation, configs.sourceConfigs(), syncs.aclGate());
+        this.starter = new TopicStarter(
+                mirror,
+                source,
+                leaders::previewTruncation,
+                configs.sourceConfigs(),
+                syncs.aclGate(),
+                this::beforeRejoin);
         this.discovery = new Discovery(mirror, source, leaders, starter);
         syncs.covered().discoverWith(discovery::run);
         this.checkpoints = new LagCheckpoints(mirror, source, leaders, syncs, lags);
@@ -134,7 +139,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.forwards = new ForwardCommand(mirror, term, source, leaders, stops::cancelDrains);
         this.commands = new MirrorCommands(mirror, source, leaders, discovery, syncs, stops);
         this.restores = new Restores(mirror, source, leaders, syncs.failoverChanges());
-        this.pushes = new Pushes(mirror, term, source.asTarget(), peers, syncs, tails);
+        this.pushes = new Pushes(mirror, term, source.asTarget(), peers, syncs, tails, this::beforeRejoin);
         this.operations = new Operations(mirror, term, this::command);
         this.descriptions = new Descriptions(mirror, source, assessor, receipts, tails::sourceEnds);
     }
@@ -480,6 +485,15 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     private boolean hasReceipt(LocalTopic topic) {
         return receipts.of(topic) != null;
+    }
+
+    private CompletableFuture<Void> beforeRejoin(String name) {
+        return mirror.cluster()
+                .topic(name)
+                .filter(topic -> !topic.role().isWrittenByMirror())
+                .map(topic ->
+                        cuts.forget(topic).thenCompose(left -> syncs.covered().forget(topic.topicId())))
+                .orElseGet(() -> CompletableFuture.completedFuture(null));
     }
 
     private void onReceipt(String topic) {

@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsResponseData;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Test;
@@ -126,6 +127,51 @@ class CutSelectionsTest {
         world.world.nodes().forEach(node -> node.data().slow(100));
         var unused = world.operator.async(() -> world.operator.stop("all", Permit.CONSISTENT));
         world.await("the stop", () -> world.topic("debits").role().isStopping());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTopicThatIsMirroredAgainLeavesAStalledCutToTheOthers(boolean restores) {
+        simulate(() -> {
+            stallCut();
+            ok(world.operator.stop("logs"));
+            world.source.groups.commit("audit", "logs", 0, 8, -1);
+            ok(restores ? world.operator.restore("logs") : world.operator.start("logs"));
+            world.await("the sync", () -> world.committed("audit", "logs", 0) == 8);
+            tear();
+            world.crash(false);
+            world.run(4_000);
+
+            ok(world.operator.stop("logs"));
+            assertThat(world.committed("audit", "logs", 0)).isEqualTo(8);
+            ok(world.operator.stop("orders,debits,credits", Permit.CONSISTENT));
+            assertAtCut();
+        });
+    }
+
+    @Test
+    void aRestoredTopicWithTransactionsIsNamedUntilItEntersTheCutAgain() {
+        simulate(() -> {
+            stallCut();
+            ok(world.operator.stop("credits", Permit.FORCE));
+            ok(world.operator.restore("credits"));
+            assertThat(ok(dryRun("all", Permit.CONSISTENT, Permit.FORCE)).notices())
+                    .anyMatch(notice -> notice.is(StatusCode.CUT_TOPICS_TORN));
+
+            world.source.hidden.clear();
+            world.run(20_000);
+            tear();
+            assertThat(ok(world.operator.stop("all", Permit.CONSISTENT)).notices())
+                    .anyMatch(notice -> notice.is(StatusCode.CUT_REACHED))
+                    .noneMatch(notice -> notice.is(StatusCode.CUT_TOPICS_TORN));
+            assertThat(truncated()).containsExactly("debits");
+        });
+    }
+
+    private void stallCut() {
+        world.source.hidden.put(Transactions.STATES, Errors.TOPIC_AUTHORIZATION_FAILED);
+        world.crash(false);
+        world.run(4_000);
     }
 
     @ParameterizedTest

@@ -119,6 +119,53 @@ class CopyBackTest {
     }
 
     @Test
+    void aRoundThatOutlastsTheFirstFailoverSetsNoGroupBackInTheSecond() {
+        simulate(world -> {
+            world.mirrorTopic();
+            world.mirror.run(3_000);
+            world.source.links().forEach(link -> link.delay(300, 0));
+            world.commitOnTarget(PushWorld.GROUP, 2);
+            world.mirror.await("the sync", () -> world.mirror.committed(PushWorld.GROUP, TOPIC, 0) == 2);
+            world.source.links().forEach(link -> link.cut());
+            ok(world.operator.stop(TOPIC));
+            world.source.links().forEach(link -> {
+                link.delay(1, 0);
+                link.restore();
+            });
+            world.mirror.run(40_000);
+            loseTargetAfterHandover(world).failOver();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void aNewCoordinatorSetsNoGroupBackBehindTheHandover(int nodes) {
+        simulate(nodes, world -> {
+            world.mirror.configs.put("groups.sync.interval.ms", "600000");
+            world.mirrorTopic();
+            world.mirror.run(5_000);
+            world.drain();
+            EarlyOutage outage = loseTargetAfterHandover(world);
+            world.mirror.crash(nodes == 1);
+            outage.failOver();
+        });
+    }
+
+    private static EarlyOutage loseTargetAfterHandover(PushWorld world) {
+        world.writer.write(10);
+        ok(world.operator.push(TOPIC));
+        world.simulated.onImage(image -> {
+            if (image.topics().get(TOPIC).mirrored()) {
+                world.source.groups.loading.add(PushWorld.GROUP);
+            }
+        });
+        EarlyOutage outage = new EarlyOutage(world);
+        outage.handOver();
+        outage.strike(Kind.TARGET_DOWN);
+        return outage;
+    }
+
+    @Test
     void aDeletionThatPassesAGroupLeavesTheRecordsForAFailover() {
         simulate(world -> {
             EarlyOutage outage = handedOver(world);

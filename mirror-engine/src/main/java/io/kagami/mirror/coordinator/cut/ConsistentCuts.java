@@ -212,6 +212,11 @@ public final class ConsistentCuts {
         return keeper.beforePadding(id, offset);
     }
 
+    /** See {@link CutKeeper#forget}. */
+    public CompletableFuture<Void> forget(LocalTopic topic) {
+        return keeper.forget(topic);
+    }
+
     /** See {@link CutKeeper#beforeRepair}. */
     public CompletionStage<Void> beforeRepair(MirrorPartition id) {
         return keeper.beforeRepair(id);

@@ -465,6 +465,26 @@ final class CutKeeper {
         return beforeChange(id, cut -> true, StatusCode.CUT_TOPICS_STOPPED);
     }
 
+    /** Takes a topic that is about to be mirrored again out of the session and the stored cut, which lack all that happened since its stop. */
+    CompletableFuture<Void> forget(LocalTopic topic) {
+        outdated |= session == null || session.members().contains(topic.name());
+        return selection.renew().thenCompose(settled -> {
+            if (!stored.topics().containsKey(topic.name()) && !(topic.role().isStopped() && stored.isNew(topic))) {
+                return CompletableFuture.completedFuture(null);
+            }
+            outdated = true;
+            return stored.remove(topic.name(), () -> !inUse.getAsBoolean()).thenAccept(removed -> {
+                if (!removed) {
+                    throw usedByFailover();
+                }
+            });
+        });
+    }
+
+    private static Refused usedByFailover() {
+        return new Refused(Errors.OPERATION_NOT_ATTEMPTED.code(), "a failover is using the consistent cut");
+    }
+
     private CompletableFuture<Void> beforeChange(
             MirrorPartition id, Predicate<PartitionCut> affected, StatusCode reason) {
         return stored.settle().thenCompose(settled -> {
@@ -473,7 +493,7 @@ final class CutKeeper {
             }
             return stored.delete(() -> !inUse.getAsBoolean()).thenAccept(deleted -> {
                 if (!deleted) {
-                    throw new Refused(Errors.OPERATION_NOT_ATTEMPTED.code(), "a failover is using the consistent cut");
+                    throw usedByFailover();
                 }
                 lost = reason.of(id);
             });

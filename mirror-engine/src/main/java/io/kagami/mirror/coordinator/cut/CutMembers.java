@@ -183,6 +183,10 @@ final class CutMembers {
         return members.get(topic).copying;
     }
 
+    boolean contains(String topic) {
+        return members.containsKey(topic);
+    }
+
     boolean isGone(String topic) {
         return members.containsKey(topic) && copying(topic) == Copying.GONE;
     }

@@ -62,6 +62,10 @@ final class CutRows {
                     : new Header(atMs, counted, groupFilter, checksum, false, why, groupsUnset, plainLagMs);
         }
 
+        Header withChecksum(long other) {
+            return new Header(atMs, counted, groupFilter, other, applied, problem, groupsUnset, plainLagMs);
+        }
+
         Header unused() {
             return new Header(atMs, counted, groupFilter, checksum, false, "", "", plainLagMs);
         }

@@ -35,6 +35,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToLongBiFunction;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -349,6 +350,42 @@ final class StoredCut {
                     decode();
                     return true;
                 }));
+    }
+
+    /** Completes with whether the topic is outside the cut. A cut that cannot say so, or has no other topic, is deleted. See {@link #replace}. */
+    CompletableFuture<Boolean> remove(String topic, BooleanSupplier allowed) {
+        return inTurn(() -> {
+            if (header == null || !allowed.getAsBoolean()) {
+                return CompletableFuture.completedFuture(header == null);
+            }
+            boolean stays = hasStandings() && !topics.keySet().equals(Set.of(topic));
+            Map<String, ByteBuffer> changes = stays ? removal(topic) : deletions();
+            Header next = stays ? header.withChecksum(checksum + growth(changes, StoredCut::checksum)) : null;
+            return write(next, changes).thenApply(done -> {
+                decode();
+                return true;
+            });
+        });
+    }
+
+    private Map<String, ByteBuffer> removal(String topic) {
+        Map<String, ByteBuffer> changes = new TreeMap<>();
+        changes.put(CutRows.topicRow(topic), null);
+        changes.put(
+                CutRows.standingRow(topic), CutRows.bytes(new TopicStanding(Place.OUTSIDE, isTransactional(topic))));
+        groups().stream()
+                .filter(group -> group.topic().equals(topic))
+                .forEach(group -> changes.put(CutRows.groupRow(group), null));
+        if (isTransactional(topic)) {
+            // A failover of the others must name it even if it stays stopped.
+            List<String> missed = Stream.concat(scope.missed().stream(), Stream.of(topic))
+                    .distinct()
+                    .toList();
+            changes.put(
+                    CutRows.SCOPE,
+                    CutRows.bytes(new CutScope(scope.topics(), scope.newTopics(), missed, scope.undiscovered())));
+        }
+        return changes;
     }
 
     /** It does nothing without a cut. */

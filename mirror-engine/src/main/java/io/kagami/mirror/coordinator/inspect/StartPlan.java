@@ -5,6 +5,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.MirrorKey;
+import io.kagami.mirror.coordinator.operation.RejoinGate;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
 import io.kagami.mirror.coordinator.start.ExistingTopicCheck;
 import io.kagami.mirror.coordinator.start.TopicStarter;
@@ -99,7 +100,7 @@ public final class StartPlan {
         this.request = request;
         this.response = response;
         this.configs = new SourceConfigs(mirror, source);
-        this.starter = new TopicStarter(mirror, source, previewer, configs, AclGate.NONE);
+        this.starter = new TopicStarter(mirror, source, previewer, configs, AclGate.NONE, RejoinGate.NONE);
         this.excluded = TopicSelection.selector(List.of(), request.exclude());
         this.words = request.topics().isEmpty() && mirror.config().discovery() == null
                 ? List.of(TopicSelector.ALL)

@@ -51,9 +51,9 @@ record HandoverEnd(PushPeers peers, PushedTopic topic) {
                         PushPeers.TOPICS_AT_ONCE,
                         id -> peers.atLeader(id, leader -> leader.prepareStandby(id))))
                 // This cluster truncates its logs next, perhaps long after the decision.
-                .thenCompose(prefixes -> checkEnds(true)
-                        .thenCompose(
-                                intact -> flow.on(peers.mirror().pushes().finish(topic, inTargetEpochs(prefixes)))))
+                .thenCompose(prefixes -> checkEnds(true).thenApply(intact -> inTargetEpochs(prefixes)))
+                .thenCompose(prefixes -> peers.rejoin().pass(topic.name()).thenApply(passed -> prefixes))
+                .thenCompose(prefixes -> flow.on(peers.mirror().pushes().finish(topic, prefixes)))
                 .thenApply(finished -> null);
     }
 

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.coordinator.operation.RejoinGate;
 import io.kagami.mirror.coordinator.tail.Tails;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.config.DestinationConfigs;
@@ -58,7 +59,8 @@ record PushPeers(
         TargetGroups groups,
         TargetReaders readers,
         Syncs syncs,
-        Tails tails) {
+        Tails tails,
+        RejoinGate rejoin) {
     static final long POLL_MS = 200;
 
     /** How long a step of a command is retried. It covers an election on either cluster. */

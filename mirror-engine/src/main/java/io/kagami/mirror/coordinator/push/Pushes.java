@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Operation;
+import io.kagami.mirror.coordinator.operation.RejoinGate;
 import io.kagami.mirror.coordinator.tail.Tails;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.role.Command;
@@ -50,7 +51,14 @@ public final class Pushes {
     private final PushPeers peers;
     private final PushStages stages;
 
-    public Pushes(MirrorContext mirror, int term, SourceCluster cluster, MirrorPeers nodes, Syncs syncs, Tails tails) {
+    public Pushes(
+            MirrorContext mirror,
+            int term,
+            SourceCluster cluster,
+            MirrorPeers nodes,
+            Syncs syncs,
+            Tails tails,
+            RejoinGate rejoin) {
         TargetClient client = new TargetClient(new Flow(mirror.executor()), cluster);
         this.peers = new PushPeers(
                 mirror,
@@ -61,7 +69,8 @@ public final class Pushes {
                 new TargetGroups(client),
                 new TargetReaders(client),
                 syncs,
-                tails);
+                tails,
+                rejoin);
         this.stages = new PushStages(peers);
     }
 

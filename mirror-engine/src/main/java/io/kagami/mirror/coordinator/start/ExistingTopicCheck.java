@@ -2,6 +2,7 @@ package io.kagami.mirror.coordinator.start;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.coordinator.operation.RejoinGate;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.Feature;
@@ -41,6 +42,7 @@ public final class ExistingTopicCheck {
     private final SourceCluster source;
     private final Previewer previewer;
     private final AclGate acls;
+    private final RejoinGate rejoin;
     private final ClusterMetadata.Topic topic;
     private final LocalTopic destination;
     private final Set<Permit> permits;
@@ -60,6 +62,7 @@ public final class ExistingTopicCheck {
             SourceCluster source,
             Previewer previewer,
             AclGate acls,
+            RejoinGate rejoin,
             ClusterMetadata.Topic topic,
             LocalTopic destination,
             Set<Permit> permits,
@@ -68,6 +71,7 @@ public final class ExistingTopicCheck {
         this.source = source;
         this.previewer = previewer;
         this.acls = acls;
+        this.rejoin = rejoin;
         this.topic = topic;
         this.destination = destination;
         this.permits = permits;
@@ -219,7 +223,7 @@ public final class ExistingTopicCheck {
             return;
         }
         mirror.whenDone(
-                recordGaps(preview),
+                rejoin.pass(topic.name()).thenCompose(passed -> recordGaps(preview)),
                 recorded -> acls.afterRound(
                         List.of(topic.name()),
                         synced -> TopicLock.startWith(synced, mirror, topic.name(), report, this::store)),

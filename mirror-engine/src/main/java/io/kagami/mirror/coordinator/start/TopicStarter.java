@@ -1,6 +1,7 @@
 package io.kagami.mirror.coordinator.start;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.coordinator.operation.RejoinGate;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
 import io.kagami.mirror.core.EpochFence;
@@ -57,6 +58,7 @@ public final class TopicStarter {
     private final TopicOverrides overrides;
     private final StartResolver starts;
     private final AclGate acls;
+    private final RejoinGate rejoin;
 
     /** @param acls the gate for the topics that this start creates */
     private record Start(ClusterMetadata metadata, Set<Permit> permits, AclGate acls, Observer observer) {}
@@ -80,8 +82,10 @@ public final class TopicStarter {
             SourceCluster source,
             ExistingTopicCheck.Previewer previewer,
             SourceConfigs configs,
-            AclGate acls) {
+            AclGate acls,
+            RejoinGate rejoin) {
         this.acls = acls;
+        this.rejoin = rejoin;
         this.mirror = mirror;
         this.source = source;
         this.previewer = previewer;
@@ -437,7 +441,7 @@ public final class TopicStarter {
         // A repeated command can race with its first operation, which a new coordinator has resumed.
         Consumer<TopicResult> checked = result -> done.accept(
                 result.errorCode() != 0 && startedMeanwhile(topic, permits) ? TopicResults.ok(topic.name()) : result);
-        new ExistingTopicCheck(mirror, source, previewer, acls, topic, destination, permits, checked).begin();
+        new ExistingTopicCheck(mirror, source, previewer, acls, rejoin, topic, destination, permits, checked).begin();
     }
 
     private void create(

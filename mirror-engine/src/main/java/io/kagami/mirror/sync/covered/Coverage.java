@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 
@@ -48,13 +49,15 @@ public final class Coverage implements GroupSync.Listener {
 
     /** The offsets of the running sync. */
     private final Map<SyncedOffsets.Key, GroupPosition> reading = new HashMap<>();
+    /** When topics were forgotten since the last sync has ended, on the monotonic clock. */
+    private final Map<Uuid, Long> forgottenAtMs = new HashMap<>();
     /** What the syncs since the last round have found; null if none has ended. */
     private Batch waiting;
 
     private Runnable discover = () -> {};
     private boolean busy;
-    /** Whether the running survey is for a new round. */
-    private boolean surveysOffsets;
+    /** The offsets for whose round the running survey is. */
+    private Map<SyncedOffsets.Key, GroupPosition> surveyed = new HashMap<>();
 
     private long observedAtMs;
 
@@ -83,8 +86,8 @@ public final class Coverage implements GroupSync.Listener {
     }
 
     @Override
-    public void onRead(SyncedOffsets.Key key, GroupPosition value) {
-        if (busy || isNew(key, value)) {
+    public void onRead(SyncedOffsets.Key key, GroupPosition value, long startedAtMs) {
+        if (startedAtMs >= forgottenAtMs.getOrDefault(key.topicId(), Long.MIN_VALUE) && (busy || isNew(key, value))) {
             reading.put(key, value);
         }
     }
@@ -113,6 +116,7 @@ public final class Coverage implements GroupSync.Listener {
             }
         }
         reading.clear();
+        forgottenAtMs.clear();
         next();
     }
 
@@ -133,7 +137,7 @@ public final class Coverage implements GroupSync.Listener {
         }
         if (!batch.offsets.isEmpty() || (batch.anyComplete && !store.rounds().isEmpty() && source.isReachable())) {
             busy = true;
-            surveysOffsets = !batch.offsets.isEmpty();
+            surveyed = batch.offsets;
             readEnds(batch);
         } else if (batch.anyComplete && store.rounds().isEmpty()) {
             store.flush();
@@ -142,9 +146,21 @@ public final class Coverage implements GroupSync.Listener {
 
     /** Whether a sync has found offsets that are in no round yet. A failover goes back behind them. */
     boolean hasOffsetsWithoutRound() {
-        return surveysOffsets
+        return !surveyed.isEmpty()
                 || (waiting != null
                         && waiting.offsets.entrySet().stream().anyMatch(each -> isNew(each.getKey(), each.getValue())));
+    }
+
+    /** Drops the topic's offsets, including those that are still on their way into a round. */
+    void forget(Uuid topicId) {
+        Predicate<SyncedOffsets.Key> ofTopic = key -> key.topicId().equals(topicId);
+        forgottenAtMs.put(topicId, mirror.executor().elapsedMs());
+        reading.keySet().removeIf(ofTopic);
+        surveyed.keySet().removeIf(ofTopic);
+        if (waiting != null) {
+            waiting.offsets.keySet().removeIf(ofTopic);
+        }
+        store.retainOffsets(topicId, key -> false);
     }
 
     private void dropObsolete() {
@@ -169,7 +185,7 @@ public final class Coverage implements GroupSync.Listener {
     }
 
     private void onSurvey(Batch batch, long readAtMs, SourceSurvey survey, List<TopicProgress> progress) {
-        surveysOffsets = false;
+        surveyed = new HashMap<>();
         if (!batch.offsets.isEmpty()) {
             store.addRound(batch.offsets, readAtMs, batch.syncedAtMs);
         }

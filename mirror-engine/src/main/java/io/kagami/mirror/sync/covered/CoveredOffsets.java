@@ -9,7 +9,6 @@ import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.status.FinalLog;
@@ -40,7 +39,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Chooses the round to which an unplanned failover sets the synced groups back, and reports where they may skip work nevertheless. It does not need the
@@ -102,7 +100,14 @@ public final class CoveredOffsets {
     public CompletableFuture<Void> choose(
             List<LocalTopic> topics, boolean latest, Limit limit, ToLongFunction<String> syncAgeMs) {
         if (topics.isEmpty() || store.rounds().isEmpty()) {
-            return CompletableFuture.completedFuture(null);
+            // No new choice replaces that of an earlier failover.
+            Set<Uuid> outdated = topics.stream()
+                    .filter(topic -> topic.role().isMirrored()
+                            && store.choice(topic.topicId()).isPresent())
+                    .map(LocalTopic::topicId)
+                    .collect(Collectors.toSet());
+            store.retainChoices((id, choice) -> !outdated.contains(id));
+            return outdated.isEmpty() ? CompletableFuture.completedFuture(null) : flush();
         }
         return coverage.statuses().thenCompose(statuses -> {
             List<LocalTopic> mirrored = topics.stream()
@@ -309,11 +314,8 @@ public final class CoveredOffsets {
 
     /** A group that resumes below this offset skips the records of a retention gap, as if the log started there. */
     public CompletableFuture<Void> beforePadding(MirrorPartition id, long endOffset) {
-        return store.putPaddingEnd(id.topicId(), id.partition(), endOffset).thenAccept(stored -> {
-            if (!stored) {
-                throw new Refused(Errors.COORDINATOR_NOT_AVAILABLE.code(), "the coordinator cannot store the gap");
-            }
-        });
+        store.putPaddingEnd(id.topicId(), id.partition(), endOffset);
+        return store.flushOrFail("the gap");
     }
 
     /** Makes up for choices that were not stored, and names the partitions that have lost records since theirs. It never fails. */
@@ -417,5 +419,11 @@ public final class CoveredOffsets {
                 .filter(topic ->
                         topic.role().isStopped() && !topic.role().isStopping() && store.hasOffsets(topic.topicId()))
                 .ifPresent(topic -> store.retainOffsets(topic.topicId(), key -> false));
+    }
+
+    /** Drops the offsets of a topic that is about to be mirrored again. A late round or a new coordinator can have undone {@link #onReceipt}. */
+    public CompletableFuture<Void> forget(Uuid topicId) {
+        coverage.forget(topicId);
+        return store.flushOrFail("the covered group offsets");
     }
 }

@@ -6,6 +6,7 @@ import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.FailoverStore.Table;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.sync.core.OffsetHistory;
 import io.kagami.mirror.sync.core.StopChoice;
@@ -30,6 +31,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -233,11 +235,9 @@ public final class CoveredStore {
         return paddingEnds.getOrDefault(topicId, Map.of()).getOrDefault(partition, 0L);
     }
 
-    /** Completes with whether it is stored. */
-    CompletableFuture<Boolean> putPaddingEnd(Uuid topicId, int partition, long offset) {
+    void putPaddingEnd(Uuid topicId, int partition, long offset) {
         paddingEnds.computeIfAbsent(topicId, any -> new TreeMap<>()).put(partition, offset);
         changedPaddings.add(topicId);
-        return flush().thenApply(done -> !failing);
     }
 
     void retainPaddings(Set<Uuid> topicIds) {
@@ -251,6 +251,15 @@ public final class CoveredStore {
             Iterator<Write> writes = takeWrites().iterator();
             return flow.iterate(writes, rest -> !rest.hasNext(), this::writeSome)
                     .thenAccept(done -> {});
+        });
+    }
+
+    /** As {@link #flush}, but it fails unless everything is stored. */
+    CompletableFuture<Void> flushOrFail(String what) {
+        return flush().thenRun(() -> {
+            if (failing) {
+                throw new Refused(Errors.COORDINATOR_NOT_AVAILABLE.code(), "the coordinator cannot store " + what);
+            }
         });
     }
 

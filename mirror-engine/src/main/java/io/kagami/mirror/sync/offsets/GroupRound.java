@@ -301,7 +301,7 @@ final class GroupRound implements SourceGroups.Reader {
                     .forEach(at -> missing.add(scope.key(group, at)));
         });
         for (Read offset : reads) {
-            context.listener().onRead(offset.key(), offset.position());
+            context.listener().onRead(offset.key(), offset.position(), scope.startedAtMs());
             if (offset.position().isShare()) {
                 context.shares().onOffset(offset.key().group(), offset.partition(), offset.position());
             }

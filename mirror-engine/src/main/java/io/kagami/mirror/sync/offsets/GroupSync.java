@@ -58,7 +58,8 @@ public final class GroupSync {
 
     /** Is told what the rounds read, and when they end. */
     public interface Listener {
-        void onRead(SyncedOffsets.Key key, GroupPosition position);
+        /** @param startedAtMs of the round, on the monotonic clock */
+        void onRead(SyncedOffsets.Key key, GroupPosition position, long startedAtMs);
 
         void onSynced(Map<String, Long> syncedAtMs, boolean complete);
     }
