@@ -59,7 +59,7 @@ public final class RoundLoop implements AutoCloseable {
         });
         long tickMs = Math.min(TICK_MS_MAX, intervalMs / 4);
         if (hasBucket(cluster.image())) {
-            loop.scheduleWithFixedDelay(this::tick, tickMs, tickMs, TimeUnit.MILLISECONDS);
+            loop.scheduleWithFixedDelay(this::tick, 0, tickMs, TimeUnit.MILLISECONDS);
         }
         if (access.config().isPresent() && cluster.image().bucket().isActive()) {
             warmUp();

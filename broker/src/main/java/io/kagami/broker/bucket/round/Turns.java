@@ -45,7 +45,10 @@ final class Turns {
                         case COMPLETE -> intervalMs - Math.min(intervalMs, Math.max(0, wallMs - progress.completeMs()));
                         // A backlog can end at any moment, so these retries slow down only gradually.
                         case PARTIAL -> Math.min(intervalMs, RETRY_MS / 2 * (progress.misses() + 1));
-                        case FAILED -> Math.min(intervalMs, (RETRY_MS / 2) << Math.min(progress.misses(), 6));
+                        case FAILED ->
+                            progress.misses() == 0
+                                    ? 0
+                                    : Math.min(intervalMs, (RETRY_MS / 2) << Math.min(progress.misses(), 6));
                     };
         }
         boolean retry =
