@@ -17,7 +17,7 @@ public final class NotLocalException extends RuntimeException {
     private final transient CompletionStage<?> download;
 
     private NotLocalException(String message, Throwable cause, CompletionStage<?> download) {
-        super(message, cause, true, download == null);
+        super(message, cause, true, download == null && cause == null);
         this.download = download;
     }
 

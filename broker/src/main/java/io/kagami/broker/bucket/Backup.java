@@ -50,7 +50,8 @@ public final class Backup implements AutoCloseable {
         store = reads.map(BucketReads::store);
         this.reads = reads;
         this.images = cluster::image;
-        uploader = store.map(opened -> Uploader.of(partitions, cluster::image, opened, config.orElseThrow()));
+        uploader = reads.map(opened ->
+                Uploader.of(partitions, cluster::image, opened.store(), opened.buffers(), config.orElseThrow()));
         uploader.ifPresent(local -> calls.serve(UploadCalls.class, key -> local));
         BucketAccess access = new BucketAccess(config, store, credentials, partitions::replicas);
         calls.serve(AccessCalls.class, key -> access);

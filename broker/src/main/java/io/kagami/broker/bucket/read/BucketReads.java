@@ -1,5 +1,6 @@
 package io.kagami.broker.bucket.read;
 
+import io.kagami.broker.bucket.format.ExtentBuffers;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.config.BrokerKey;
@@ -54,7 +55,7 @@ public final class BucketReads implements AutoCloseable {
         this.store = store;
         this.index = new IndexCache(limits.memoryBytes);
         this.extents = new ExtentCache(limits, disks);
-        this.buffers = new ExtentBuffers(2 * limits.memoryBytes);
+        this.buffers = new ExtentBuffers(limits.memoryBytes);
         this.downloads = new Downloads(limits, failures);
     }
 
@@ -68,6 +69,10 @@ public final class BucketReads implements AutoCloseable {
 
     public ObjectStore store() {
         return store;
+    }
+
+    public ExtentBuffers buffers() {
+        return buffers;
     }
 
     public RemoteLog log(PartitionId partition, Supplier<BucketHead> head) {

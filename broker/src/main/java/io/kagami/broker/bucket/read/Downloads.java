@@ -1,5 +1,6 @@
 package io.kagami.broker.bucket.read;
 
+import io.kagami.broker.bucket.format.ExtentBuffers;
 import io.kagami.broker.bucket.format.ObjectBuilder;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.config.BrokerKey;

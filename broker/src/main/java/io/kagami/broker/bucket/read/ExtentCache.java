@@ -1,6 +1,7 @@
 package io.kagami.broker.bucket.read;
 
 import io.kagami.broker.bucket.format.BucketReader.Piece;
+import io.kagami.broker.bucket.format.ExtentBuffers;
 import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.log.disk.DiskSpace;
 import io.kagami.protocol.codec.MemoryChannel;

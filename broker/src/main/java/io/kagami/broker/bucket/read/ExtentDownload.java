@@ -1,6 +1,7 @@
 package io.kagami.broker.bucket.read;
 
 import io.kagami.broker.bucket.format.BucketReader.Piece;
+import io.kagami.broker.bucket.format.ExtentBuffers;
 import io.kagami.broker.bucket.format.ObjectBuilder;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.metadata.core.PartitionId;

@@ -1,41 +1,67 @@
 package io.kagami.broker.bucket.upload;
 
+import io.kagami.broker.bucket.format.ExtentBuffers;
+import io.kagami.broker.bucket.format.ObjectBuilder;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 
-/** The reusable memory for one object's batches. It is outside the heap, and grows in a few steps, so a quiet node needs little. */
+/** The memory for one object's batches. It borrows direct buffers as it fills, so a quiet node needs few. */
 final class Arena {
-    private static final int GROWTH = 16;
-
+    private final ExtentBuffers pool;
     private final int capacity;
-    private ByteBuffer buffer = ByteBuffer.allocate(0);
+    /** Each is free from its position on. */
+    private final List<ByteBuffer> borrowed = new ArrayList<>();
+
     private int used;
 
-    Arena(int capacity) {
+    Arena(ExtentBuffers pool, int capacity) {
+        this.pool = pool;
         this.capacity = capacity;
     }
 
-    int remaining() {
-        return Math.max(0, capacity - used);
+    int used() {
+        return used;
     }
 
-    /** The buffer is valid until {@link #clear}. One that exceeds the capacity is not reused. */
+    /** What further extents can have without heap memory. */
+    int remaining() {
+        int room = Math.max(0, capacity - used);
+        return mayBorrow()
+                ? room
+                : Math.min(
+                        room,
+                        borrowed.stream().mapToInt(ByteBuffer::remaining).max().orElse(0));
+    }
+
+    private boolean mayBorrow() {
+        return borrowed.size() * ObjectBuilder.EXTENT_BYTES < capacity;
+    }
+
+    /** The buffer is valid until {@link #clear}. It is on the heap if the object is still small, or no direct buffer has room. */
     ByteBuffer take(int bytes) {
-        int position = used;
         used = Math.addExact(used, bytes);
-        if (used > capacity) {
+        for (ByteBuffer buffer : borrowed) {
+            if (buffer.remaining() >= bytes) {
+                return cut(buffer, bytes);
+            }
+        }
+        if (used <= ExtentBuffers.UNPOOLED_BYTES_MAX || bytes > ObjectBuilder.EXTENT_BYTES || !mayBorrow()) {
             return ByteBuffer.allocate(bytes);
         }
-        if (used > buffer.capacity()) {
-            int size = capacity;
-            while (size / GROWTH >= used) {
-                size /= GROWTH;
-            }
-            buffer = ByteBuffer.allocateDirect(size);
-        }
-        return buffer.slice(position, bytes);
+        ByteBuffer buffer = pool.take();
+        borrowed.add(buffer);
+        return cut(buffer, bytes);
+    }
+
+    private static ByteBuffer cut(ByteBuffer buffer, int bytes) {
+        int position = buffer.position();
+        return buffer.position(position + bytes).slice(position, bytes);
     }
 
     void clear() {
+        borrowed.forEach(pool::release);
+        borrowed.clear();
         used = 0;
     }
 }

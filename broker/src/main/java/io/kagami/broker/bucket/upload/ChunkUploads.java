@@ -197,7 +197,7 @@ final class ChunkUploads {
         ObjectKey key = ObjectBuilder.newKey(bucket.prefix(), bucket.round());
         run.onRead(contents, key.round());
         log.compactedTo = Math.max(log.compactedTo, contents.compactedTo());
-        spend(chunkBytes - lane.arena().remaining());
+        spend(lane.arena().used());
         return chain.store(log.source, link, range, key, lane)
                 .thenCompose(chunk -> log.readsBack()
                         ? lane.call(() -> readBack.chunk(log.source.id(), chunk, lane.arena()))

@@ -1,5 +1,6 @@
 package io.kagami.broker.bucket.upload;
 
+import io.kagami.broker.bucket.format.ExtentBuffers;
 import io.kagami.protocol.platform.Platform;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -30,7 +31,7 @@ final class Lanes {
 
     final class Lane {
         private final Object disk;
-        private final Arena arena = idle.isEmpty() ? new Arena(arenaBytes) : idle.pop();
+        private final Arena arena = new Arena(buffers, arenaBytes);
 
         private Lane(Object disk) {
             this.disk = disk;
@@ -62,6 +63,7 @@ final class Lanes {
     }
 
     private final int width;
+    private final ExtentBuffers buffers;
     private final int arenaBytes;
     private final long hungNanos;
     private final Executor loop;
@@ -70,13 +72,13 @@ final class Lanes {
     private final Map<Object, Deque<Runnable>> queues = new LinkedHashMap<>();
 
     private final Map<Object, Long> readingSinceNanos = new HashMap<>();
-    private final Deque<Arena> idle = new ArrayDeque<>();
     private int running;
     private boolean paused;
     private boolean dispatchQueued;
 
-    Lanes(int width, Uploader.Limits limits, Executor loop, Executor workers) {
+    Lanes(int width, Uploader.Limits limits, ExtentBuffers buffers, Executor loop, Executor workers) {
         this.width = width;
+        this.buffers = buffers;
         this.arenaBytes = limits.objectBytes();
         this.hungNanos = TimeUnit.MILLISECONDS.toNanos(limits.hungMs());
         this.loop = loop;
@@ -100,7 +102,6 @@ final class Lanes {
         return turn.thenCompose(job::start).whenComplete((value, failure) -> {
             running--;
             turn.join().arena.clear();
-            idle.push(turn.join().arena);
         });
     }
 

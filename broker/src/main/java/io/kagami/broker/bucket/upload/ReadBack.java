@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 
 /**
@@ -39,13 +40,22 @@ record ReadBack(ObjectStore store, Lanes lanes) {
 
     private void read(PartitionId partition, ChunkRef chunk, Arena arena, Consumer<ByteBuffer> sink)
             throws BucketException {
-        List<BucketReader.Piece> pieces = new BucketReader(store).pieces(partition, chunk);
+        List<BucketReader.Piece> pieces = new BucketReader(store)
+                .pieces(partition, chunk).stream()
+                        .filter(piece -> piece.extent().sizeInBytes() > 0)
+                        .toList();
         arena.clear();
-        ByteBuffer bytes = arena.take(chunk.object().batchBytes());
-        store.read(chunk.object().key().path(), 0, bytes);
-        for (BucketReader.Piece piece : pieces) {
-            sink.accept(piece.batchesIn(
-                    bytes.slice(piece.extent().position(), piece.extent().sizeInBytes())));
+        if (!pieces.isEmpty()) {
+            int[] lengths = pieces.stream()
+                    .mapToInt(piece -> piece.extent().sizeInBytes())
+                    .toArray();
+            ByteBuffer buffer = arena.take(IntStream.of(lengths).max().orElseThrow());
+            store.readEach(
+                    chunk.object().key().path(),
+                    pieces.get(0).extent().position(),
+                    lengths,
+                    () -> buffer,
+                    (index, bytes) -> sink.accept(pieces.get(index).batchesIn(bytes)));
         }
     }
 

@@ -1,6 +1,7 @@
 package io.kagami.broker.bucket.upload;
 
 import io.kagami.broker.bucket.format.BucketReader;
+import io.kagami.broker.bucket.format.ExtentBuffers;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.metadata.core.BucketState;
@@ -89,6 +90,7 @@ public final class Uploader implements UploadCalls, AutoCloseable {
             Supplier<List<BackupSource>> replicas,
             Supplier<BucketState> published,
             ObjectStore store,
+            ExtentBuffers buffers,
             InstantSource clock,
             Limits limits) {
         this.replicas = replicas;
@@ -98,10 +100,13 @@ public final class Uploader implements UploadCalls, AutoCloseable {
         this.context = new LocalRound.Context(
                 store,
                 reader,
-                new Lanes(PACK_LANES, limits, this::post, workers),
-                new Lanes(PAGE_LANES, limits, this::post, workers),
+                new Lanes(PACK_LANES, limits, buffers, this::post, workers),
+                new Lanes(PAGE_LANES, limits, buffers, this::post, workers),
                 new ChunkUploads(
-                        new Lanes(CHUNK_LANES, limits, this::post, workers), store, reader, limits.objectBytes()),
+                        new Lanes(CHUNK_LANES, limits, buffers, this::post, workers),
+                        store,
+                        reader,
+                        limits.objectBytes()),
                 limits);
         this.current = new LocalRound(context, BucketState.NONE, 0, limits.objectBytes);
         loop.scheduleWithFixedDelay(logged(this::poll), limits.pollMs, limits.pollMs, TimeUnit.MILLISECONDS);
@@ -109,11 +114,16 @@ public final class Uploader implements UploadCalls, AutoCloseable {
 
     /** @param published the metadata that the partitions have followed */
     public static Uploader of(
-            PartitionTable partitions, Supplier<ClusterImage> published, ObjectStore store, BucketConfig config) {
+            PartitionTable partitions,
+            Supplier<ClusterImage> published,
+            ObjectStore store,
+            ExtentBuffers buffers,
+            BucketConfig config) {
         return new Uploader(
                 partitions::backupSources,
                 () -> published.get().bucket(),
                 store,
+                buffers,
                 Platform.current().wallClock(),
                 Limits.of(config, HeapPlan.uploadBytesMax()));
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.kagami.broker.bucket.format.BucketReader;
+import io.kagami.broker.bucket.format.ExtentBuffers;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.MemoryStore;
 import io.kagami.broker.bucket.store.ObjectStore;
@@ -102,6 +103,7 @@ final class UploadSite implements AutoCloseable {
                 () -> logs,
                 () -> state,
                 watched,
+                new ExtentBuffers(0),
                 clock,
                 new Uploader.Limits(OBJECT_BYTES, TAIL_MS, 600_000, 5, hungMs));
     }
