@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -57,6 +58,7 @@ public final class Bench {
         if (!options.reportOnly()) {
             try (Lab lab = new Lab(options)) {
                 for (Row row : rows) {
+                    lab.enter(row.scope());
                     measure(row, lab, results, failures);
                 }
             }
@@ -97,10 +99,21 @@ public final class Bench {
     }
 
     private static void warmUp(Row row, List<String> systems, int run, Lab lab) throws Exception {
-        if (row.needsWarmUpRun() && lab.needsWarmUp(row.name())) {
-            for (String system : systems) {
-                Progress.say(row.name() + ", " + system + ", warm-up: " + Report.brief(row.measure(system, run, lab)));
+        if (!row.needsWarmUpRun() || !lab.needsWarmUp(row.name())) {
+            return;
+        }
+        for (String system : systems) {
+            row.prepare(system, lab);
+        }
+        Map<String, Double> seconds = new HashMap<>();
+        List<String> cold = new ArrayList<>(systems);
+        while (!cold.isEmpty()) {
+            for (String system : cold) {
+                long began = System.nanoTime();
+                Progress.say(row.name() + ", " + system + ", warm-up: " + Report.brief(row.warmUp(system, run, lab)));
+                seconds.merge(system, Wait.secondsSince(began), Double::sum);
             }
+            cold.removeIf(system -> seconds.get(system) >= lab.options().warmUpSeconds());
         }
     }
 

@@ -21,7 +21,7 @@ class BenchIT {
 
     @Test
     void everySystemCatchesUpAndIsMeasured() throws Exception {
-        Options options = options("--rows", "catchup-none-6", "--size", "8", "--runs", "1");
+        Options options = options("--rows", "catchup-none-6", "--size", "8", "--warm-up", "1", "--runs", "1");
         assertThat(Bench.run(options, Catalogue.choose(options))).isEmpty();
         Results results = Results.open(dir.resolve("results.jsonl"));
         for (String system : List.of(Systems.KAGAMI, Systems.MM2, Systems.FOLLOWER)) {
@@ -38,8 +38,28 @@ class BenchIT {
     }
 
     @Test
+    void threeNodesAndTheirLimitsAreMeasured() throws Exception {
+        Options options = options(
+                "--rows cluster-warm,cluster-catchup --systems kagami,write,sendfile --size 8 --warm-up 0 --turn 1 --runs 1"
+                        .split(" ", -1));
+        assertThat(Bench.run(options, Catalogue.choose(options))).isEmpty();
+
+        Results results = Results.open(dir.resolve("results.jsonl"));
+        assertThat(WarmClusterRow.ALL)
+                .allSatisfy(row -> assertThat(results.spread(row.name(), Systems.KAGAMI, WarmClusterRow.CPU)
+                                .orElseThrow()
+                                .median())
+                        .isPositive());
+        assertThat(options.systems())
+                .allSatisfy(system -> assertThat(results.spread(ClusterCatchUpRow.NAME, system, "log MB/s")
+                                .orElseThrow()
+                                .median())
+                        .isPositive());
+    }
+
+    @Test
     void everyPushRowIsMeasured() throws Exception {
-        Options options = options("--rows", "push", "--size", "32", "--link", "2", "--runs", "1");
+        Options options = options("--rows", "push", "--size", "32", "--link", "2", "--warm-up", "0", "--runs", "1");
         assertThat(Bench.run(options, Catalogue.choose(options))).isEmpty();
 
         Results results = Results.open(dir.resolve("results.jsonl"));

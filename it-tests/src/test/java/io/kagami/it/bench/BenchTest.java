@@ -42,7 +42,8 @@ class BenchTest {
     }
 
     private Options options(String... args) {
-        List<String> all = new ArrayList<>(List.of(args));
+        List<String> all = new ArrayList<>(List.of("--warm-up", "0"));
+        all.addAll(List.of(args));
         all.addAll(List.of("--dir", dir.toString()));
         return Options.parse(all, dir);
     }
@@ -128,6 +129,25 @@ class BenchTest {
         assertThat(measured).containsExactly("a3", "b3", "a3", "b3");
         assertThat(Results.open(dir.resolve("results.jsonl")).runs("client", "a"))
                 .isEqualTo(3);
+    }
+
+    @Test
+    void peersStayUpUntilTheScopeChanges() throws Exception {
+        List<String> events = new ArrayList<>();
+        try (Lab lab = new Lab(options())) {
+            for (String scope : List.of("first", "first", "second")) {
+                lab.enter(scope);
+                lab.keep("peer", AutoCloseable.class, () -> {
+                    events.add("start " + scope);
+                    return () -> events.add("stop " + scope);
+                });
+            }
+        }
+        assertThat(events).containsExactly("start first", "stop first", "start second", "stop second");
+        assertThat(Catalogue.choose(options("--rows", "cluster-warm")))
+                .hasSize(3)
+                .extracting(Row::scope)
+                .containsOnly("cluster-warm");
     }
 
     @Test

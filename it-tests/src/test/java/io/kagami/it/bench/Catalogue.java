@@ -45,7 +45,8 @@ final class Catalogue {
         rows.add(new AclRow());
         rows.add(new PacedRow(PACED_RATE));
         rows.add(new PacedRow(FAST_RATE));
-        rows.add(new ClusterRow());
+        rows.addAll(WarmClusterRow.ALL);
+        rows.add(new ClusterOutageRow());
         rows.add(new ClusterCatchUpRow());
         rows.add(new ClusterSteadyRow());
         rows.add(new ShareRow());

@@ -86,8 +86,8 @@ record CatchUpRow(String codec, int partitions, Variant variant) implements Row 
             case Systems.MM2 -> mirrorMaker(topic, lab);
             case Systems.WRITE ->
                 PlainWrite.measure(
-                        lab.dir("write"), Directories.logBytes(lab.source().dataOf(1), topic, partitions));
-            default -> follower(topic, lab);
+                        lab.dir("write"), Directories.logBytes(lab.source().dataOf(1), topic, partitions), 1);
+            default -> warmFollower(topic, lab);
         };
     }
 
@@ -103,43 +103,38 @@ record CatchUpRow(String codec, int partitions, Variant variant) implements Row 
                     asked,
                     List.of(server.pid()),
                     sourcePid(lab),
-                    box(lab),
+                    PATIENCE,
                     PATIENCE);
         }
     }
 
     private Map<String, Double> mirrorMaker(String topic, Lab lab) throws Exception {
-        lab.source();
-        try (ForkedKafka destination = lab.destination();
-                RawClient client = new RawClient(destination.port(1))) {
-            long asked = System.nanoTime();
-            try (MirrorMaker mm2 = MirrorMaker.start(
-                    lab.dir("mm2"),
-                    lab.sourceClient(variant == Variant.SASL_SSL),
-                    destination.bootstrap(),
-                    topic,
-                    codec,
-                    true)) {
-                return Copying.measure(
-                        () -> {
-                            mm2.requireAlive();
-                            return client.count(topic, partitions);
-                        },
+        ForkedKafka destination = lab.keep(Systems.KAFKA, ForkedKafka.class, lab::destination);
+        var route = new WarmMirrorMaker.Route(
+                lab.sourceClient(variant == Variant.SASL_SSL), List.of(destination.port(1)), topic, partitions, codec);
+        return WarmMirrorMaker.of(lab, route)
+                .measure(
                         whole(topic, records(lab), lab),
-                        asked,
-                        List.of(mm2.pid(), destination.process(1).pid()),
-                        sourcePid(lab),
-                        box(lab),
-                        PATIENCE);
+                        List.of(destination.process(1).pid()));
+    }
+
+    private Map<String, Double> warmFollower(String topic, Lab lab) throws Exception {
+        ForkedKafka source = lab.source();
+        if (!source.running(FOLLOWER_NODE)) {
+            lab.keep(Systems.FOLLOWER, AutoCloseable.class, () -> {
+                source.resume(FOLLOWER_NODE);
+                return () -> source.stop(FOLLOWER_NODE);
+            });
+            long began = System.nanoTime();
+            while (Wait.secondsSince(began) < lab.options().warmUpSeconds()) {
+                Progress.say("follower, warm-up: " + Report.brief(follower(topic, lab)));
             }
-        } finally {
-            Directories.remove(lab.dir("destination"));
         }
+        return follower(topic, lab);
     }
 
     private Map<String, Double> follower(String topic, Lab lab) throws Exception {
         ForkedKafka source = lab.source();
-        source.resume(FOLLOWER_NODE);
         try (Admin admin = Admin.create(Map.of("bootstrap.servers", lab.sourceBootstrap()))) {
             long bytes = Directories.logBytes(source.dataOf(1), topic, partitions);
             Wait.until("the follower is in the cluster", SOON, LOOK, () -> nodes(admin) == FOLLOWER_NODE);
@@ -154,12 +149,10 @@ record CatchUpRow(String codec, int partitions, Variant variant) implements Row 
                     asked,
                     List.of(source.process(FOLLOWER_NODE).pid()),
                     sourcePid(lab),
-                    box(lab),
+                    PATIENCE,
                     PATIENCE);
             leave(admin, topic, source.dataOf(FOLLOWER_NODE));
             return figures;
-        } finally {
-            source.stop(FOLLOWER_NODE);
         }
     }
 
@@ -190,10 +183,6 @@ record CatchUpRow(String codec, int partitions, Variant variant) implements Row 
         }
         long partitionBytes = ((long) lab.options().sizeMiB() << 20) / partitions;
         return (partitionBytes / TinyBatches.BATCH_BYTES + 1) * partitions;
-    }
-
-    private static Duration box(Lab lab) {
-        return Duration.ofSeconds(lab.options().boxSeconds());
     }
 
     private static long sourcePid(Lab lab) throws Exception {

@@ -1,12 +1,13 @@
 package io.kagami.it.bench;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /**
  * How fast a filled topic reaches the high watermark of three nodes with three replicas: Kagami, and MirrorMaker 2 with three Kafka nodes.
+ * Three plain writers show the limit of the disk, and three plain transfers add that of the sockets.
  */
 record ClusterCatchUpRow() implements Row {
     static final String NAME = "cluster-catchup";
@@ -22,7 +23,7 @@ record ClusterCatchUpRow() implements Row {
 
     @Override
     public List<String> systems() {
-        return List.of(Systems.KAGAMI, Systems.MM2);
+        return List.of(Systems.KAGAMI, Systems.MM2, Systems.WRITE, Systems.SENDFILE);
     }
 
     @Override
@@ -46,7 +47,21 @@ record ClusterCatchUpRow() implements Row {
         if (lab.needsWarmUp(NAME)) {
             warmUpSource(topic, lab);
         }
-        return system.equals(Systems.MM2) ? mirrorMaker(topic, lab) : kagami(system, topic, lab);
+        Path data = lab.source().dataOf(1);
+        long records = lab.options().records();
+        Copying.Whole whole = new Copying.Whole(
+                records, records, lab.options().recordBytes(), Directories.logBytes(data, topic, PARTITIONS));
+        return switch (system) {
+            case Systems.MM2 -> mirrorMaker(topic, whole, lab);
+            case Systems.WRITE -> PlainWrite.measure(lab.dir("write"), whole.logBytes(), Trio.NODES);
+            case Systems.SENDFILE ->
+                PlainWrite.measureTransfer(
+                        lab.dir("write"),
+                        whole.logBytes(),
+                        Trio.NODES,
+                        data.resolve(topic + "-0").resolve("00000000000000000000.log"));
+            default -> kagami(system, topic, whole, lab);
+        };
     }
 
     /** Otherwise the first system would share its cores with the JIT compiler of the source. */
@@ -63,49 +78,30 @@ record ClusterCatchUpRow() implements Row {
         }
     }
 
-    private static Map<String, Double> kagami(String system, String topic, Lab lab) throws Exception {
+    private static Map<String, Double> kagami(String system, String topic, Copying.Whole whole, Lab lab)
+            throws Exception {
         try (Trio cluster = Trio.start(system, lab);
                 HighWatermarks watermarks = HighWatermarks.connect(cluster.ports())) {
             Machine.settle();
             long asked = System.nanoTime();
             KagamiServer.mirror(cluster.bootstrap(), lab.sourceClient(false), topic);
-            return copy(() -> watermarks.sum(List.of(topic), PARTITIONS), topic, asked, cluster, cluster.pids(), lab);
+            Map<String, Double> figures = Copying.measure(
+                    () -> watermarks.sum(List.of(topic), PARTITIONS),
+                    whole,
+                    asked,
+                    cluster.pids(),
+                    lab.source().process(1).pid(),
+                    PATIENCE,
+                    PATIENCE);
+            figures.put(Trio.NODE_RSS, Trio.largestPeakMiB(cluster.pids()));
+            figures.put(Trio.SMALLEST_ISR, (double) cluster.smallestIsr(topic));
+            return figures;
         }
     }
 
-    private static Map<String, Double> mirrorMaker(String topic, Lab lab) throws Exception {
-        try (Trio cluster = Trio.start(Systems.KAFKA, lab);
-                HighWatermarks watermarks = HighWatermarks.connect(cluster.ports())) {
-            Machine.settle();
-            long asked = System.nanoTime();
-            try (MirrorMaker mm2 = MirrorMaker.startReplicated(
-                    lab.dir("mm2"), lab.sourceBootstrap(), cluster.bootstrap(), topic, Trio.NODES)) {
-                Copying.Extent extent = () -> {
-                    mm2.requireAlive();
-                    return watermarks.sum(List.of(topic), PARTITIONS);
-                };
-                List<Long> pids = Stream.concat(cluster.pids().stream(), Stream.of(mm2.pid()))
-                        .toList();
-                return copy(extent, topic, asked, cluster, pids, lab);
-            }
-        }
-    }
-
-    private static Map<String, Double> copy(
-            Copying.Extent extent, String topic, long asked, Trio cluster, List<Long> pids, Lab lab) throws Exception {
-        long records = lab.options().records();
-        long logBytes = Directories.logBytes(lab.source().dataOf(1), topic, PARTITIONS);
-        Map<String, Double> figures = Copying.measure(
-                extent,
-                new Copying.Whole(records, records, lab.options().recordBytes(), logBytes),
-                asked,
-                pids,
-                lab.source().process(1).pid(),
-                Duration.ofSeconds(lab.options().boxSeconds()),
-                PATIENCE);
-        figures.put(Trio.NODE_RSS, Trio.largestPeakMiB(cluster.pids()));
-        // A follower outside the ISR would not hold back the high watermark.
-        figures.put("smallest ISR", (double) cluster.smallestIsr(topic));
-        return figures;
+    private static Map<String, Double> mirrorMaker(String topic, Copying.Whole whole, Lab lab) throws Exception {
+        Trio cluster = lab.keep(Systems.KAFKA, Trio.class, () -> Trio.start(Systems.KAFKA, lab));
+        var route = new WarmMirrorMaker.Route(lab.sourceClient(false), cluster.ports(), topic, PARTITIONS, CODEC);
+        return WarmMirrorMaker.of(lab, route).measure(whole, cluster.pids());
     }
 }

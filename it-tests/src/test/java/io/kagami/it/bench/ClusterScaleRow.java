@@ -57,7 +57,7 @@ record ClusterScaleRow(int partitions) implements Row {
         lab.quiet();
         ManyTopics topics = ManyTopics.withPartitions(partitions);
         Map<String, Double> figures = new LinkedHashMap<>();
-        try (Trio cluster = Trio.start(system, lab, HEAP)) {
+        try (Trio cluster = Trio.start(system, lab, HEAP, Map.of())) {
             if (!system.equals(Systems.KAFKA)) {
                 mirror(topics, cluster, lab, figures, run);
                 try (Wire wire = KagamiServer.wire(cluster.bootstrap())) {

@@ -52,6 +52,11 @@ record ConsumeRow(String codec, boolean tls) implements Row {
     }
 
     @Override
+    public void prepare(String system, Lab lab) throws Exception {
+        lab.pair();
+    }
+
+    @Override
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
         Pair pair = lab.pair();
         String topic = pair.filled(system, codec);

@@ -49,6 +49,7 @@ final class Copying {
         long first = 0;
         long began = 0;
         double cpu = 0;
+        double compiler = 0;
         double sourceCpu = 0;
         long last = 0;
         long deadline = System.nanoTime() + patience.toNanos();
@@ -60,6 +61,8 @@ final class Copying {
                 first = there;
                 cpu = cpu(pids);
                 sourceCpu = ProcessUse.cpuSeconds(sourcePid);
+                compiler =
+                        pids.stream().mapToDouble(ProcessUse::compilerSeconds).sum();
             }
             if (there >= whole.total() || (began != 0 && now - began > box.toNanos())) {
                 last = there;
@@ -76,6 +79,7 @@ final class Copying {
         double seconds = Wait.secondsSince(began);
         cpu = cpu(pids) - cpu;
         sourceCpu = ProcessUse.cpuSeconds(sourcePid) - sourceCpu;
+        compiler = pids.stream().mapToDouble(ProcessUse::compilerSeconds).sum() - compiler;
         // all of a tiny copy can be there at the first look: then the clock runs from the asking
         boolean atOnce = first >= last;
         double share = atOnce ? 1 : (last - first) / (double) whole.total();
@@ -92,6 +96,7 @@ final class Copying {
         figures.put("CPU s/GiB", cpu / gib);
         figures.put("log CPU s/GiB", cpu / (share * whole.logBytes() / MIB / 1024));
         figures.put("source CPU s/GiB", sourceCpu / gib);
+        figures.put(ProcessUse.COMPILER_CPU, 100 * compiler / time);
         figures.put(
                 "peak RSS MiB", pids.stream().mapToDouble(ProcessUse::peakMiB).sum());
         figures.put("log GiB", whole.logBytes() / MIB / 1024);

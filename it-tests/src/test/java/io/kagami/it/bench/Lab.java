@@ -8,11 +8,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -31,7 +35,12 @@ final class Lab implements AutoCloseable {
     /** Three partitions of one fetcher, each with as much as it may ask for. */
     private static final String RESPONSE_BYTES = "31457280";
 
+    /** The buffer and fetch sizes are Kagami's defaults. */
     private static final Map<String, String> EVERY_BROKER = Map.of(
+            "socket.send.buffer.bytes", "1048576",
+            "socket.receive.buffer.bytes", "-1",
+            "replica.socket.receive.buffer.bytes", "-1",
+            "replica.fetch.max.bytes", "4194304",
             "log.retention.ms", "-1",
             "log.segment.delete.delay.ms", "100",
             "auto.create.topics.enable", "false",
@@ -39,6 +48,8 @@ final class Lab implements AutoCloseable {
 
     private final Options options;
     private final Set<String> warmedUp = new HashSet<>();
+    private final Map<String, AutoCloseable> kept = new LinkedHashMap<>();
+    private String scope = "";
     private ForkedKafka source;
     private SecuredListener secured;
     private ForkedKafka.Listener distant;
@@ -56,6 +67,31 @@ final class Lab implements AutoCloseable {
 
     Path dir(String name) {
         return options.dir().resolve(name);
+    }
+
+    /** Starts something at the first call with that name, and keeps it up until the {@link Row#scope} changes. */
+    <T extends AutoCloseable> T keep(String name, Class<T> type, Callable<T> start) throws Exception {
+        if (!kept.containsKey(name)) {
+            kept.put(name, start.call());
+        }
+        return type.cast(kept.get(name));
+    }
+
+    /** Closes what another scope has kept, in reverse order. */
+    void enter(String next) throws IOException {
+        if (next.equals(scope)) {
+            return;
+        }
+        scope = next;
+        List<String> names = new ArrayList<>(kept.keySet());
+        Collections.reverse(names);
+        for (String name : names) {
+            try {
+                kept.remove(name).close();
+            } catch (Exception e) {
+                throw new IOException("cannot stop " + name, e);
+            }
+        }
     }
 
     /** The source: node 1 has every topic; node 2 is down unless it is to follow. */
@@ -76,10 +112,13 @@ final class Lab implements AutoCloseable {
             ForkedKafka.Extensions listeners =
                     new ForkedKafka.Extensions(List.of(secured.listener(), distant), List.of(), List.of());
             linkSourceLogs();
+            int nodes = options.measures(Systems.FOLLOWER) ? FOLLOWER_NODE : 1;
             source = ForkedKafka.start(
-                    new ForkedKafka.Options(KAFKA_VERSION, FOLLOWER_NODE, dir("source"), props, KAFKA_HEAP, listeners));
+                    new ForkedKafka.Options(KAFKA_VERSION, nodes, dir("source"), props, KAFKA_HEAP, listeners));
             secured.createUser(source.bootstrap());
-            source.stop(FOLLOWER_NODE);
+            if (nodes == FOLLOWER_NODE) {
+                source.stop(FOLLOWER_NODE);
+            }
         }
         return source;
     }
@@ -235,7 +274,7 @@ final class Lab implements AutoCloseable {
         return origin;
     }
 
-    /** Nothing of the lab runs. */
+    /** Stops the source and the pair. */
     void quiet() throws IOException {
         closeSource();
         closePair();
@@ -261,6 +300,7 @@ final class Lab implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
+        enter("");
         quiet();
         if (origin != null) {
             origin.close();

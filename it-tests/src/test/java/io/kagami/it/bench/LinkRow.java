@@ -1,6 +1,5 @@
 package io.kagami.it.bench;
 
-import io.kagami.cli.demo.ForkedKafka;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -43,7 +42,7 @@ record LinkRow(Link link, int partitions, boolean throttled) implements Row {
 
     @Override
     public List<String> systems() {
-        return link.equals(Link.FAR) && !throttled ? List.of(Systems.KAGAMI, Systems.MM2) : List.of(Systems.KAGAMI);
+        return List.of(Systems.KAGAMI);
     }
 
     @Override
@@ -56,12 +55,6 @@ record LinkRow(Link link, int partitions, boolean throttled) implements Row {
         return List.of("none", Integer.toString(partitions));
     }
 
-    /** No target depends on MirrorMaker 2 here. */
-    @Override
-    public int runs(String system, int wanted) {
-        return system.equals(Systems.KAGAMI) ? wanted : 1;
-    }
-
     /** A single partition has to fill the link alone, without the connections or measurements of a second topic. */
     boolean measuresLag() {
         return partitions > 1;
@@ -72,7 +65,7 @@ record LinkRow(Link link, int partitions, boolean throttled) implements Row {
         try (Relay relay = lab.relay(link)) {
             lab.fill(topic(lab), "none", partitions, records(lab));
             Machine.settle();
-            return system.equals(Systems.KAGAMI) ? kagami(relay, run, lab) : mirrorMaker(relay, lab);
+            return kagami(relay, run, lab);
         }
     }
 
@@ -101,22 +94,6 @@ record LinkRow(Link link, int partitions, boolean throttled) implements Row {
             } finally {
                 Payloads.delete(lab.sourceBootstrap(), caughtUp);
             }
-        }
-    }
-
-    private Map<String, Double> mirrorMaker(Relay relay, Lab lab) throws Exception {
-        Map<String, String> source = Map.of("bootstrap.servers", relay.address());
-        try (ForkedKafka destination = lab.destination();
-                RawClient client = new RawClient(destination.port(1));
-                MirrorMaker mm2 =
-                        MirrorMaker.start(lab.dir("mm2"), source, destination.bootstrap(), topic(lab), "none", true)) {
-            Copying.Extent stored = () -> {
-                mm2.requireAlive();
-                return client.count(topic(lab), partitions);
-            };
-            return copy(stored, relay, List.of(mm2.pid(), destination.process(1).pid()), lab);
-        } finally {
-            Directories.remove(lab.dir("destination"));
         }
     }
 

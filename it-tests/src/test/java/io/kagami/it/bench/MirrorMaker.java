@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +15,7 @@ import java.util.Map;
 public final class MirrorMaker implements AutoCloseable {
     private static final String JARS = "connect-mirror-4.3.1";
     private static final String HEAP = "-Xmx2g";
+    private static final String CLASSES = "classes";
 
     /** Large fetches and batches: what its users find when they look for more throughput. */
     private static final Map<String, String> TUNED = Map.of(
@@ -21,7 +23,7 @@ public final class MirrorMaker implements AutoCloseable {
             "src.consumer.fetch.max.bytes", "104857600",
             "src.consumer.max.partition.fetch.bytes", "10485760",
             "src.consumer.max.poll.records", "5000",
-            "src.consumer.receive.buffer.bytes", "1048576",
+            "src.consumer.receive.buffer.bytes", "-1",
             "dst.producer.batch.size", "1000000",
             "dst.producer.linger.ms", "50",
             "dst.producer.buffer.memory", "134217728",
@@ -45,19 +47,7 @@ public final class MirrorMaker implements AutoCloseable {
     static MirrorMaker start(
             Path dir, Map<String, String> source, String destination, String topics, String codec, boolean tuned)
             throws IOException {
-        Map<String, String> more = new LinkedHashMap<>(tuned ? TUNED : Map.of());
-        more.put("dst.producer.compression.type", codec);
-        source.forEach((key, value) -> more.put("src." + key, value));
-        return start(dir, source.get("bootstrap.servers"), destination, topics, more);
-    }
-
-    /** Starts it tuned and without compression. It creates the mirrored topics with that replication factor and produces with acks=all. */
-    static MirrorMaker startReplicated(Path dir, String source, String destination, String topics, int replicas)
-            throws IOException {
-        Map<String, String> more = new LinkedHashMap<>(TUNED);
-        more.put("replication.factor", Integer.toString(replicas));
-        more.put("dst.producer.acks", "all");
-        return start(dir, source, destination, topics, more);
+        return start(dir, source.get("bootstrap.servers"), destination, topics, settings(source, codec, tuned));
     }
 
     /**
@@ -68,7 +58,38 @@ public final class MirrorMaker implements AutoCloseable {
      */
     public static MirrorMaker start(
             Path dir, String source, String destination, String topics, Map<String, String> more) throws IOException {
-        Directories.fresh(dir);
+        return launch(
+                Directories.fresh(dir),
+                "org.apache.kafka.connect.mirror.MirrorMaker",
+                source,
+                destination,
+                topics,
+                more);
+    }
+
+    static Map<String, String> settings(Map<String, String> source, String codec, boolean tuned) {
+        Map<String, String> settings = new LinkedHashMap<>(tuned ? TUNED : Map.of());
+        settings.put("dst.producer.compression.type", codec);
+        source.forEach((key, value) -> settings.put("src." + key, value));
+        return settings;
+    }
+
+    /** Starts a {@link MirrorMakerHost}, which copies nothing until it is asked to. */
+    static MirrorMaker host(Path dir, String source, String destination, String topics, Map<String, String> more)
+            throws IOException {
+        String main = MirrorMakerHost.class.getName();
+        String resource = main.replace('.', '/') + ".class";
+        Path copy = Directories.fresh(dir).resolve(CLASSES).resolve(resource);
+        Files.createDirectories(copy.getParent());
+        try (InputStream in = MirrorMakerHost.class.getResourceAsStream("/" + resource)) {
+            Files.copy(in, copy);
+        }
+        return launch(dir, main, source, destination, topics, more);
+    }
+
+    private static MirrorMaker launch(
+            Path dir, String main, String source, String destination, String topics, Map<String, String> more)
+            throws IOException {
         Map<String, String> config = new LinkedHashMap<>();
         config.put("clusters", "src, dst");
         config.put("src.bootstrap.servers", source);
@@ -96,7 +117,8 @@ public final class MirrorMaker implements AutoCloseable {
         try (InputStream in = KafkaJars.class.getResourceAsStream("/kafka/log4j2.properties")) {
             Files.write(logging, in.readAllBytes());
         }
-        List<String> jars = KafkaJars.classPath(JARS, line -> Progress.say("MirrorMaker 2: " + line));
+        List<String> jars = new ArrayList<>(KafkaJars.classPath(JARS, line -> Progress.say("MirrorMaker 2: " + line)));
+        jars.add(Files.createDirectories(dir.resolve(CLASSES)).toString());
         List<String> command = List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xms256m",
@@ -107,7 +129,7 @@ public final class MirrorMaker implements AutoCloseable {
                 "-Dlog4j2.configurationFile=" + logging,
                 "-cp",
                 String.join(File.pathSeparator, jars),
-                "org.apache.kafka.connect.mirror.MirrorMaker",
+                main,
                 properties.toString());
         return new MirrorMaker(Child.start("MirrorMaker 2", command, Map.of(), dir.resolve("mm2.log")));
     }

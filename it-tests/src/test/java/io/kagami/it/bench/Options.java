@@ -19,7 +19,9 @@ import java.util.stream.Stream;
  * @param partitions only rows with these; empty = any
  * @param systems only these are measured; empty = all
  * @param runs of the rows that targets are about; all others run once
- * @param boxSeconds a catch-up is measured for at most this long after its first byte
+ * @param warmUpSeconds each system that stays up first works for this long without being measured
+ * @param turnSeconds of each load on a warm cluster
+ * @param boxSeconds a copy by MirrorMaker 2 is measured for at most this long after its first byte
  * @param linkSeconds the backlog of a link row takes this long at the full rate
  * @param pacedSeconds a paced load is measured for this long
  * @param readSeconds a consumer reads for at least this long
@@ -41,6 +43,8 @@ record Options(
         Set<String> partitions,
         Set<String> systems,
         int runs,
+        int warmUpSeconds,
+        int turnSeconds,
         int boxSeconds,
         int linkSeconds,
         int pacedSeconds,
@@ -64,7 +68,9 @@ record Options(
               --partitions LIST   only rows with so many partitions (1, 6, 200)         [any]
               --systems LIST      only these systems, such as kagami,follower,write     [all]
               --runs N            runs of each row that a target is about               [5]
-              --box SECONDS       a catch-up is measured at most so long                [20]
+              --warm-up SECONDS   unmeasured work of each system that stays up, or 0    [60]
+              --turn SECONDS      length of each turn on a warm cluster                 [10]
+              --box SECONDS       MirrorMaker 2 is measured for at most this long       [60]
               --link SECONDS      backlog of a link row, as time at the full rate       [12]
               --paced SECONDS     a paced load is measured so long                      [6]
               --read SECONDS      a consumer reads at least so long                     [10]
@@ -90,6 +96,8 @@ record Options(
             "--systems",
             "--link",
             "--runs",
+            "--warm-up",
+            "--turn",
             "--box",
             "--paced",
             "--read",
@@ -124,7 +132,9 @@ record Options(
                 Set.copyOf(list(given.getOrDefault("--partitions", ""))),
                 systems(given),
                 number(given, "--runs", 5),
-                number(given, "--box", 20),
+                "0".equals(given.get("--warm-up")) ? 0 : number(given, "--warm-up", 60),
+                number(given, "--turn", 10),
+                number(given, "--box", 60),
                 number(given, "--link", 12),
                 number(given, "--paced", 6),
                 number(given, "--read", 10),

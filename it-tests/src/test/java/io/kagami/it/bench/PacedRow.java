@@ -18,8 +18,18 @@ record PacedRow(int rate) implements Row {
     }
 
     @Override
+    public boolean needsWarmUpRun() {
+        return true;
+    }
+
+    @Override
     public boolean ofTargets() {
         return rate == Catalogue.PACED_RATE;
+    }
+
+    @Override
+    public void prepare(String system, Lab lab) throws Exception {
+        lab.pair();
     }
 
     @Override

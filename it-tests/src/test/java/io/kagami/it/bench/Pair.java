@@ -21,6 +21,7 @@ final class Pair implements AutoCloseable {
 
     private final Lab lab;
     private final Map<String, KagamiServer> kagami;
+    /** Null if Kafka is not measured. */
     private final ForkedKafka kafka;
     /** Topics that are kept for reading. */
     private final Map<String, Boolean> filled = new LinkedHashMap<>();
@@ -35,7 +36,7 @@ final class Pair implements AutoCloseable {
     }
 
     static Pair start(Lab lab) throws Exception {
-        Progress.say("starting a Kagami and an Apache Kafka " + Lab.KAFKA_VERSION);
+        Progress.say("starting one broker of each system");
         Map<String, SecuredListener> listeners = new LinkedHashMap<>();
         Map<String, KagamiServer> kagami = new LinkedHashMap<>();
         for (String system : lab.options().withBaseline(List.of(Systems.KAGAMI))) {
@@ -46,10 +47,13 @@ final class Pair implements AutoCloseable {
             kagami.put(
                     system, KagamiServer.start(system, lab.dir(system + "-broker"), lab.options(), "broker", config));
         }
-        SecuredListener kafkaTls = new SecuredListener(lab.dir("kafka-certificates"));
-        ForkedKafka kafka = kafkaTls.startKafka(lab.dir("kafka-broker"), kafkaTls.brokerConfig());
+        ForkedKafka kafka = null;
+        if (lab.options().measures(Systems.KAFKA)) {
+            SecuredListener tls = new SecuredListener(lab.dir("kafka-certificates"));
+            kafka = tls.startKafka(lab.dir("kafka-broker"), tls.brokerConfig());
+            listeners.put(Systems.KAFKA, tls);
+        }
         Pair pair = new Pair(lab, kagami, kafka);
-        listeners.put(Systems.KAFKA, kafkaTls);
         for (String system : listeners.keySet()) {
             SecuredListener tls = listeners.get(system);
             tls.createUser(pair.bootstrap(system));
@@ -133,7 +137,9 @@ final class Pair implements AutoCloseable {
         for (KagamiServer server : kagami.values()) {
             server.close();
         }
-        kafka.close();
+        if (kafka != null) {
+            kafka.close();
+        }
         Directories.remove(lab.dir("kafka-broker"));
     }
 

@@ -4,9 +4,13 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 
 /** What a process has used, from {@code /proc}. Linux only. */
 final class ProcessUse {
+    /** The share of one core that JIT compilation took, which shows how warm a system was. */
+    static final String COMPILER_CPU = "JIT CPU %";
+
     /** Ticks of /proc: a hundred in a second on every Linux that runs a JVM. */
     private static final double TICKS_PER_SECOND = 100;
 
@@ -30,6 +34,24 @@ final class ProcessUse {
     private static double cpuSeconds(String stat, int user) {
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
         return (Long.parseLong(fields[user - STATE]) + Long.parseLong(fields[user + 1 - STATE])) / TICKS_PER_SECOND;
+    }
+
+    /** CPU seconds of a JVM's compiler threads. On many cores, it omits the additional ones that have ended. */
+    static double compilerSeconds(long pid) {
+        try (Stream<Path> threads = Files.list(Path.of("/proc", Long.toString(pid), "task"))) {
+            return threads.mapToDouble(ProcessUse::secondsIfCompiler).sum();
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot list the threads of process " + pid, e);
+        }
+    }
+
+    private static double secondsIfCompiler(Path thread) {
+        try {
+            String stat = Files.readString(thread.resolve("stat"));
+            return stat.contains(" CompilerThre") ? cpuSeconds(stat) : 0;
+        } catch (IOException ended) {
+            return 0;
+        }
     }
 
     /** CPU seconds of the processes that this one has started and that have ended. */

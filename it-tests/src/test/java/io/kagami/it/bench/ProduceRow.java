@@ -37,6 +37,11 @@ record ProduceRow(String codec, String acks, int batchBytes, boolean tls) implem
     }
 
     @Override
+    public void prepare(String system, Lab lab) throws Exception {
+        lab.pair();
+    }
+
+    @Override
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
         Pair pair = lab.pair();
         String topic = pair.create(system);

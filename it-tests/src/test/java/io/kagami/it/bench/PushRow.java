@@ -1,14 +1,12 @@
 package io.kagami.it.bench;
 
 import io.kagami.it.support.Eventually;
-import io.kagami.it.support.Fill;
 import io.kagami.it.support.Operator;
 import io.kagami.protocol.PrivateApi;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.apache.kafka.clients.admin.Admin;
 
 /**
  * How fast a filled topic gets from Kagami to Kafka: by a push, and by MirrorMaker 2 between the same two brokers. The target is the lab's source.
@@ -74,7 +72,14 @@ record PushRow(String name, Link link, boolean transactional) implements Row {
             long asked = System.nanoTime();
             operator.done(PrivateApi.PUSH_MIRROR_TOPICS, MIRROR, name);
             try {
-                return copy(() -> client.count(name, PushOrigin.PARTITIONS), whole, asked, List.of(server.pid()), lab);
+                return withTargetCpu(Copying.measure(
+                        () -> client.count(name, PushOrigin.PARTITIONS),
+                        whole,
+                        asked,
+                        List.of(server.pid()),
+                        lab.source().process(1).pid(),
+                        PATIENCE,
+                        PATIENCE));
             } finally {
                 operator.done(PrivateApi.PUSH_MIRROR_TOPICS, MIRROR, name, "off");
                 operator.delete(MIRROR);
@@ -96,40 +101,22 @@ record PushRow(String name, Link link, boolean transactional) implements Row {
     }
 
     private Map<String, Double> mirrorMaker(KagamiServer server, Copying.Whole whole, Lab lab) throws Exception {
-        long asked = System.nanoTime();
-        try (RawClient client = new RawClient(lab.source().port(1));
-                MirrorMaker mm2 = MirrorMaker.start(
-                        lab.dir("mm2"),
-                        Map.of("bootstrap.servers", server.bootstrap()),
-                        lab.sourceBootstrap(),
-                        name,
-                        "none",
-                        true)) {
-            Copying.Extent stored = () -> {
-                mm2.requireAlive();
-                return client.count(name, PushOrigin.PARTITIONS);
-            };
-            return copy(stored, whole, asked, List.of(mm2.pid(), server.pid()), lab);
-        }
+        var route = new WarmMirrorMaker.Route(
+                Map.of("bootstrap.servers", server.bootstrap()),
+                List.of(lab.source().port(1)),
+                name,
+                PushOrigin.PARTITIONS,
+                "none");
+        return withTargetCpu(WarmMirrorMaker.of(lab, route).measure(whole, List.of(server.pid())));
     }
 
-    private Map<String, Double> copy(Copying.Extent stored, Copying.Whole whole, long asked, List<Long> pids, Lab lab)
-            throws Exception {
-        Duration box = link == null ? Duration.ofSeconds(lab.options().boxSeconds()) : PATIENCE;
-        Map<String, Double> figures = Copying.measure(
-                stored, whole, asked, pids, lab.source().process(1).pid(), box, PATIENCE);
+    private static Map<String, Double> withTargetCpu(Map<String, Double> figures) {
         figures.put("target CPU s/GiB", figures.remove("source CPU s/GiB"));
         return figures;
     }
 
-    /** Deletes the copy, and the internal topics from which MirrorMaker 2 would resume. */
     private void clearTarget(Lab lab) throws Exception {
-        try (Admin admin = Fill.admin(lab.sourceBootstrap())) {
-            Fill.get(admin.deleteTopics(Fill.get(admin.listTopics().names()).stream()
-                            .filter(topic -> topic.equals(name) || topic.endsWith(".internal"))
-                            .toList())
-                    .all());
-        }
+        WarmMirrorMaker.deleteCopy(lab.sourceBootstrap(), name);
         Path data = lab.source().dataOf(1);
         Wait.until(
                 "the target has removed its copy",

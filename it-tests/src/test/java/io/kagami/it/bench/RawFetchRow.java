@@ -50,6 +50,11 @@ record RawFetchRow(String codec) implements Row {
     }
 
     @Override
+    public void prepare(String system, Lab lab) throws Exception {
+        lab.pair();
+    }
+
+    @Override
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
         Pair pair = lab.pair();
         if (system.equals(Systems.SENDFILE)) {

@@ -83,7 +83,8 @@ final class Report {
 
     private static String sizes(Options options) {
         return options.sizeMiB() + " MiB mirrored, " + options.brokerMiB() + " MiB per broker run, records of "
-                + options.recordBytes() + " bytes, catch-up measured for at most " + options.boxSeconds() + " s";
+                + options.recordBytes() + " bytes, warm-up of " + options.warmUpSeconds() + " s, turns of "
+                + options.turnSeconds() + " s, MirrorMaker 2 measured for at most " + options.boxSeconds() + " s";
     }
 
     private static String quoted(String text) {

@@ -16,12 +16,22 @@ interface Row {
         return false;
     }
 
-    /**
-     * Whether each system first gets an unmeasured run. A client in this JVM needs that: its JIT compilation would otherwise take CPU from the system
-     * that is measured first.
-     */
+    /** Consecutive rows with the same scope share what {@link Lab#keep} has started. */
+    default String scope() {
+        return name();
+    }
+
+    /** Whether the systems first take unmeasured turns, which warm up the brokers that stay up and the client in this JVM. */
     default boolean needsWarmUpRun() {
         return false;
+    }
+
+    /** Runs once before the unmeasured turns, so that the start of a system does not count as its warm-up. */
+    default void prepare(String system, Lab lab) throws Exception {}
+
+    /** One unmeasured turn. */
+    default Map<String, Double> warmUp(String system, int run, Lab lab) throws Exception {
+        return measure(system, run, lab);
     }
 
     /** True when a target is about this row: then it is measured several times, else once. */

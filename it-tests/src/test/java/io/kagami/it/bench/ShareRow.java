@@ -17,7 +17,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.TopicPartition;
 
-/** Kafka's ShareConsumerPerformance with eight consumers, on three nodes with three replicas. Two groups read the same records, and the first warms the brokers up. */
+/** Kafka's ShareConsumerPerformance with eight consumers, on three nodes with three replicas. The clusters stay up, and a new group reads the same records in each turn. */
 record ShareRow() implements Row {
     static final String NAME = "cluster-share";
     private static final String TOPIC = "queue";
@@ -35,34 +35,49 @@ record ShareRow() implements Row {
     }
 
     @Override
+    public boolean needsWarmUpRun() {
+        return true;
+    }
+
+    @Override
     public boolean ofTargets() {
         return true;
     }
 
     @Override
+    public void prepare(String system, Lab lab) throws Exception {
+        lab.quiet();
+        Trio cluster = cluster(system, lab);
+        cluster.create(new NewTopic(TOPIC, Pair.PARTITIONS, (short) Trio.NODES));
+        try (var producer = Payloads.producer(
+                cluster.bootstrap(),
+                Map.of(ProducerConfig.BATCH_SIZE_CONFIG, Pair.LARGE_BATCH, ProducerConfig.LINGER_MS_CONFIG, 5))) {
+            Payloads.send(
+                    producer,
+                    TOPIC,
+                    Pair.PARTITIONS,
+                    lab.options().brokerRecords(),
+                    lab.options().recordBytes());
+        }
+    }
+
+    @Override
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
         long records = lab.options().brokerRecords();
-        int recordBytes = lab.options().recordBytes();
-        lab.quiet();
-        try (Trio cluster = Trio.start(system, lab)) {
-            cluster.create(new NewTopic(TOPIC, Pair.PARTITIONS, (short) Trio.NODES));
-            try (var producer = Payloads.producer(
-                    cluster.bootstrap(),
-                    Map.of(ProducerConfig.BATCH_SIZE_CONFIG, Pair.LARGE_BATCH, ProducerConfig.LINGER_MS_CONFIG, 5))) {
-                Payloads.send(producer, TOPIC, Pair.PARTITIONS, records, recordBytes);
-            }
-            startAtZero(cluster, "warm-up");
-            startAtZero(cluster, "measured");
-            consume(cluster, "warm-up", records, lab);
+        Trio cluster = cluster(system, lab);
+        String group = "readers-" + Long.toString(System.nanoTime(), 36);
+        startAtZero(cluster, group);
+        Machine.settle();
+        double cpu = cluster.sum(ProcessUse::cpuSeconds);
+        double seconds = consume(cluster, group, records, lab);
+        Map<String, Double> figures = ProduceRow.figures(
+                records * lab.options().recordBytes(), records, seconds, cluster.sum(ProcessUse::cpuSeconds) - cpu);
+        figures.put(Trio.NODE_RSS, Trio.largestPeakMiB(cluster.pids()));
+        return figures;
+    }
 
-            Machine.settle();
-            double cpu = cluster.sum(ProcessUse::cpuSeconds);
-            double seconds = consume(cluster, "measured", records, lab);
-            Map<String, Double> figures = ProduceRow.figures(
-                    records * recordBytes, records, seconds, cluster.sum(ProcessUse::cpuSeconds) - cpu);
-            figures.put(Trio.NODE_RSS, Trio.largestPeakMiB(cluster.pids()));
-            return figures;
-        }
+    private static Trio cluster(String system, Lab lab) throws Exception {
+        return lab.keep(system, Trio.class, () -> Trio.start(system, lab));
     }
 
     /** Kafka would otherwise set the partitions up between two heartbeats, which the tool's time includes. */

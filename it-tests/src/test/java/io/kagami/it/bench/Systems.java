@@ -15,10 +15,10 @@ final class Systems {
     static final String FOLLOWER = "follower";
 
     static final String KAFKA = "kafka";
-    /** No broker at all: one thread sends a file, another discards it. */
+    /** No broker at all: one thread sends a file, another discards it or, for each replica of a catch-up, writes it. */
     static final String SENDFILE = "sendfile";
 
-    /** No broker at all: one thread writes as many bytes to a file as the others copy. */
+    /** No broker at all: one thread per replica writes as many bytes to a file as the others copy. */
     static final String WRITE = "write";
 
     static final List<String> ALL = List.of(KAGAMI, BASELINE, MM2, MM2_DEFAULT, FOLLOWER, KAFKA, SENDFILE, WRITE);

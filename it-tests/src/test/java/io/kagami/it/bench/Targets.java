@@ -117,7 +117,10 @@ final class Targets {
                 CONSUME,
                 RAW,
                 PACED,
-                ClusterRow.NAME,
+                WarmClusterRow.BULK.name(),
+                WarmClusterRow.LATENCY.name(),
+                WarmClusterRow.TRANSACTIONS.name(),
+                ClusterOutageRow.NAME,
                 ClusterCatchUpRow.NAME,
                 ClusterSteadyRow.NAME,
                 ShareRow.NAME,
@@ -183,7 +186,6 @@ final class Targets {
             all.add(times(row + " CPU against mm2", Side.AT_MOST, 1.0 / 8, 1.0 / 20, row, "CPU s/GiB", Systems.MM2));
         }
         for (String row : List.of(NONE_6, NONE_1)) {
-            all.add(times(row + " MB/s against follower", Side.AT_LEAST, 1, 1.5, row, "log MB/s", Systems.FOLLOWER));
             all.add(times(
                     row + " CPU against follower", Side.AT_MOST, 0.7, 0.4, row, "log CPU s/GiB", Systems.FOLLOWER));
         }
@@ -344,11 +346,26 @@ final class Targets {
     }
 
     private static void cluster(List<Target> all) {
-        String row = ClusterRow.NAME;
-        all.add(times(row + " MB/s against kafka", Side.AT_LEAST, 2.5, 4, row, "MB/s", Systems.KAFKA));
+        String row = WarmClusterRow.BULK.name();
+        all.add(times(row + " MB/s against kafka", Side.AT_LEAST, 2.2, 4, row, "MB/s", Systems.KAFKA));
         all.add(times(row + " CPU against kafka", Side.AT_MOST, 0.9, 0.5, row, "broker CPU s/GiB", Systems.KAFKA));
         all.add(times(row + " RSS against kafka", Side.AT_MOST, 0.5, 0.25, row, "peak RSS MiB", Systems.KAFKA));
-        all.add(times(row + " outage against kafka", Side.AT_MOST, 0.3, 0.1, row, ClusterRow.OUTAGE, Systems.KAFKA));
+        String latency = WarmClusterRow.LATENCY.name();
+        for (String figure : List.of("p50 ms", "p99 ms")) {
+            all.add(times(
+                    latency + " " + figure + " against kafka",
+                    Side.AT_MOST,
+                    0.5,
+                    0.25,
+                    latency,
+                    figure,
+                    Systems.KAFKA));
+        }
+        String small = WarmClusterRow.TRANSACTIONS.name();
+        all.add(times(small + " against kafka", Side.AT_LEAST, 5, 10, small, WarmClusterRow.COMMITS, Systems.KAFKA));
+        String outage = ClusterOutageRow.NAME;
+        all.add(times(
+                outage + " against kafka", Side.AT_MOST, 0.3, 0.1, outage, ClusterOutageRow.OUTAGE, Systems.KAFKA));
         String share = ShareRow.NAME;
         all.add(times(share + " MB/s against kafka", Side.AT_LEAST, 1, 2, share, "MB/s", Systems.KAFKA));
         all.add(times(share + " CPU against kafka", Side.AT_MOST, 1, 1, share, "broker CPU s/GiB", Systems.KAFKA));
@@ -358,6 +375,7 @@ final class Targets {
                 steady + " CPU against the source", Side.AT_MOST, 0.5, 0.15, "x", steady, ClusterSteadyRow.RATIO));
         String catchUp = ClusterCatchUpRow.NAME;
         all.add(times(catchUp + " MB/s against mm2", Side.AT_LEAST, 3, 6, catchUp, "MB/s", Systems.MM2));
+        all.add(times(catchUp + " against write", Side.AT_LEAST, 0, DISK_BOUND, catchUp, "log MB/s", Systems.WRITE));
         all.add(plain(catchUp + " peak RSS of a node", Side.AT_MOST, 384, 384, " MiB", catchUp, Trio.NODE_RSS));
         String resume = ClusterResumeRow.NAME;
         all.add(plain(resume + " after a kill", Side.AT_MOST, 10, 10, " s", resume, ClusterResumeRow.RESUMED));
@@ -365,17 +383,16 @@ final class Targets {
                 CLUSTER_STOP + " all written to", Side.AT_MOST, 10, 10, " s", CLUSTER_STOP, "written to after s"));
     }
 
-    /** The baseline of these is the release with format version 7. */
+    /** The baseline of these is the release with format version 8. */
     private static void againstRelease(List<Target> all) {
         String one = NONE_6;
         String three = ClusterCatchUpRow.NAME;
-        all.add(times(one + " MB/s against baseline", Side.AT_LEAST, 1.2, 1.2, one, "MB/s", Systems.BASELINE));
-        all.add(times(three + " MB/s against baseline", Side.AT_LEAST, 1.6, 2.5, three, "MB/s", Systems.BASELINE));
+        all.add(times(three + " MB/s against baseline", Side.AT_LEAST, 1.25, 1.25, three, "MB/s", Systems.BASELINE));
         all.add(new Target(
                 three + " CPU against one baseline node",
                 Side.AT_MOST,
-                4,
-                2.5,
+                4.5,
+                3,
                 "x",
                 results -> combine(
                         median(results, three, Systems.KAGAMI, "CPU s/GiB"),

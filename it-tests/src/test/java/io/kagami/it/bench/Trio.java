@@ -21,6 +21,8 @@ import org.apache.kafka.common.KafkaFuture;
 record Trio(List<Integer> ports, List<Long> pids, Step stop) implements AutoCloseable {
     static final int NODES = 3;
     static final String NODE_RSS = "peak RSS of a node MiB";
+    /** A follower outside the ISR would not hold back the high watermark. */
+    static final String SMALLEST_ISR = "smallest ISR";
 
     interface Step {
         void run() throws IOException;
@@ -28,15 +30,15 @@ record Trio(List<Integer> ports, List<Long> pids, Step stop) implements AutoClos
 
     /** Returns when all three brokers are active. */
     static Trio start(String system, Lab lab) throws IOException {
-        return start(system, lab, Lab.KAFKA_HEAP);
+        return start(system, lab, Lab.KAFKA_HEAP, Map.of());
     }
 
-    static Trio start(String system, Lab lab, String kafkaHeap) throws IOException {
+    static Trio start(String system, Lab lab, String kafkaHeap, Map<String, String> extra) throws IOException {
         Trio cluster =
                 switch (system) {
-                    case Systems.KAFKA -> kafka(lab, kafkaHeap);
-                    case Systems.BASELINE -> kagami(lab, lab.options().baseline(), system, Map.of());
-                    default -> kagami(lab, Checkout.distribution(), system, Map.of());
+                    case Systems.KAFKA -> kafka(lab, kafkaHeap, extra);
+                    case Systems.BASELINE -> kagami(lab, lab.options().baseline(), system, extra);
+                    default -> kagami(lab, Checkout.distribution(), system, extra);
                 };
         return awaitActive(cluster);
     }
@@ -62,8 +64,9 @@ record Trio(List<Integer> ports, List<Long> pids, Step stop) implements AutoClos
         return cluster;
     }
 
-    private static Trio kafka(Lab lab, String heap) throws IOException {
+    private static Trio kafka(Lab lab, String heap, Map<String, String> extra) throws IOException {
         Map<String, String> config = new HashMap<>(Lab.everyBroker());
+        config.putAll(extra);
         config.put("min.insync.replicas", "2");
         ForkedKafka kafka = ForkedKafka.start(new ForkedKafka.Options(
                 Lab.KAFKA_VERSION, NODES, Directories.fresh(lab.dir("kafka-cluster")), config, heap));
@@ -140,7 +143,11 @@ record Trio(List<Integer> ports, List<Long> pids, Step stop) implements AutoClos
     }
 
     int smallestIsr(String topic) {
-        try (Admin admin = admin()) {
+        return smallestIsr(bootstrap(), topic);
+    }
+
+    static int smallestIsr(String bootstrap, String topic) {
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
             return join(admin.describeTopics(List.of(topic)).allTopicNames()).get(topic).partitions().stream()
                     .mapToInt(partition -> partition.isr().size())
                     .min()

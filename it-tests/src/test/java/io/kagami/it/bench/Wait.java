@@ -30,7 +30,9 @@ final class Wait {
     /** Lets that much time pass: measuring what a process does while nobody asks it. */
     static void pass(Duration time) {
         long deadline = System.nanoTime() + time.toNanos();
-        upTo(time.plusSeconds(1), Duration.ofMillis(1), () -> System.nanoTime() - deadline >= 0);
+        for (long left = time.toNanos(); left > 0; left = deadline - System.nanoTime()) {
+            LockSupport.parkNanos(left);
+        }
     }
 
     /** Seconds since a reading of {@link System#nanoTime}. */

@@ -9,12 +9,12 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
-/** Three nodes with three replicas and acks=all: the speed and cost of writes, then how long they stop when a partition's leader is killed. */
-record ClusterRow() implements Row {
-    static final String NAME = "cluster-3";
+/** Three nodes with three replicas and acks=all: how long writes stop when a partition's leader is killed. */
+record ClusterOutageRow() implements Row {
+    static final String NAME = "cluster-outage";
     static final String OUTAGE = "outage s";
 
-    private static final long WARM_RECORDS = 256 * 1024;
+    private static final long RECORDS = 16 * 1024;
 
     @Override
     public String name() {
@@ -32,19 +32,12 @@ record ClusterRow() implements Row {
     }
 
     @Override
-    public boolean needsWarmUpRun() {
-        return true;
-    }
-
-    @Override
     public boolean ofTargets() {
         return true;
     }
 
     @Override
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
-        long records = lab.options().brokerRecords();
-        int recordBytes = lab.options().recordBytes();
         lab.quiet();
         try (Trio cluster = Trio.start(system, lab);
                 KafkaProducer<byte[], byte[]> producer = Payloads.producer(
@@ -58,18 +51,14 @@ record ClusterRow() implements Row {
                                 5));
                 Admin admin = cluster.admin()) {
             cluster.create(new NewTopic("replicated", Pair.PARTITIONS, (short) Trio.NODES));
-            Payloads.send(producer, "replicated", Pair.PARTITIONS, Math.min(WARM_RECORDS, records), recordBytes);
+            Payloads.send(
+                    producer,
+                    "replicated",
+                    Pair.PARTITIONS,
+                    RECORDS,
+                    lab.options().recordBytes());
             Machine.settle();
-            double cpu = cluster.sum(ProcessUse::cpuSeconds);
-            long began = System.nanoTime();
-            Payloads.send(producer, "replicated", Pair.PARTITIONS, records, recordBytes);
-            double seconds = Wait.secondsSince(began);
-            Map<String, Double> figures = ProduceRow.figures(
-                    records * recordBytes, records, seconds, cluster.sum(ProcessUse::cpuSeconds) - cpu);
-            figures.put("peak RSS MiB", cluster.sum(ProcessUse::peakMiB));
-            Machine.settle();
-            figures.put(OUTAGE, outage(cluster, admin, producer, run % 2 == 0));
-            return figures;
+            return Map.of(OUTAGE, outage(cluster, admin, producer, run % 2 == 0));
         }
     }
 
