@@ -3,6 +3,7 @@ package io.kagami.it.bench;
 import io.kagami.it.support.S3Server;
 import java.net.URI;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -11,6 +12,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 record BucketReadRow(int delayMs) implements Row {
     static final List<BucketReadRow> ALL = List.of(new BucketReadRow(0), new BucketReadRow(30));
     static final String RATIO = "read against the SDK";
+    private static final int TURNS = 5;
     private static final String BUCKET = "kagami";
     private static final String ENDPOINT = "bucket.endpoint";
 
@@ -46,10 +48,20 @@ record BucketReadRow(int delayMs) implements Row {
                 PlainSdk sdk = PlainSdk.ofRanges(client, BUCKET);
                 slow.delayBy(Duration.ofMillis(delayMs));
                 sdk.readRanges();
-                Map<String, Double> figures = history.measure(server.pid());
-                Machine.settle();
-                long began = System.nanoTime();
-                figures.put("SDK MB/s", sdk.readRanges() / 1e6 / Wait.secondsSince(began));
+                double first = history.read(server.pid()).get("MB/s");
+                double[] own = new double[TURNS];
+                double[] plain = new double[TURNS];
+                for (int turn = 0; turn < TURNS; turn++) {
+                    own[turn] = history.read(server.pid()).get("MB/s");
+                    Machine.settle();
+                    long began = System.nanoTime();
+                    plain[turn] = sdk.readRanges() / 1e6 / Wait.secondsSince(began);
+                }
+                Map<String, Double> figures = new LinkedHashMap<>();
+                figures.put("MB/s", Spread.of(own).median());
+                figures.put("first pass MB/s", first);
+                figures.put(Trio.NODE_RSS, ProcessUse.peakMiB(server.pid()));
+                figures.put("SDK MB/s", Spread.of(plain).median());
                 figures.put(RATIO, figures.get("MB/s") / figures.get("SDK MB/s"));
                 return figures;
             }

@@ -78,7 +78,7 @@ record History(int port, long endOffset) {
         return figures;
     }
 
-    private Map<String, Double> read(long pid) throws IOException {
+    Map<String, Double> read(long pid) throws IOException {
         Machine.settle();
         double cpu = ProcessUse.cpuSeconds(pid);
         long began = System.nanoTime();

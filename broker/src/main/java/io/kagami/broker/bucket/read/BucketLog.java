@@ -30,12 +30,11 @@ final class BucketLog implements RemoteLog {
     /** The extents to read ahead of a new reader, and of one that has reached them. */
     private static final int FIRST_WINDOW = 2;
 
-    private static final int WINDOW = 12;
+    private static final int WINDOW = 10;
     /** Extents that wait for their reader count this many times, because the bucket is then the faster one. */
     private static final int ARRIVED_WEIGHT = 2;
 
-    /** Four full ones, and the rest. */
-    private static final int CHUNK_EXTENTS = 5;
+    private static final int CHUNK_EXTENTS = 4;
 
     private interface Search<T> {
         T run(ChunkSearch chunks) throws BucketException;
