@@ -25,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -303,6 +304,12 @@ public final class FileLogDirectory implements LogDirectory {
     @Override
     public List<Path> savedByRecovery() {
         return savedByRecovery.stream().sorted().toList();
+    }
+
+    void dismissSavedByRecovery(ToLongFunction<LogName> fromOffset) {
+        savedByRecovery().stream()
+                .filter(file -> RecoverySalvage.dismiss(disk, file, fromOffset))
+                .forEach(savedByRecovery::remove);
     }
 
     private LogLoader loader(Path directory, LogOptions wanted) {

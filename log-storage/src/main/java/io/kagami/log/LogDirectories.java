@@ -23,6 +23,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -456,6 +457,11 @@ public final class LogDirectories implements LogDirectory {
         return open().stream()
                 .flatMap(directory -> directory.savedByRecovery().stream())
                 .toList();
+    }
+
+    /** Takes the files that begin at or above their log's offset out of {@link #savedByRecovery}, permanently. They stay on the disk. */
+    public void dismissSavedByRecovery(ToLongFunction<LogName> fromOffset) {
+        open().forEach(directory -> directory.dismissSavedByRecovery(fromOffset));
     }
 
     @Override

@@ -18,6 +18,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +34,7 @@ record RecoverySalvage(Disk disk, Path root, LogName name, UUID topicId, Consume
     private static final Logger LOG = LoggerFactory.getLogger(RecoverySalvage.class);
     private static final String TORN = ".torn";
     private static final String REPORTED = "-recovery";
+    private static final Pattern REPORTED_RANGE = Pattern.compile("-(\\d{1,18})-(\\d+)" + REPORTED);
     private static final int CHUNK_BYTES = 1 << 16;
 
     private record Span(Path segment, long from, long to) {
@@ -55,6 +59,24 @@ record RecoverySalvage(Disk disk, Path root, LogName name, UUID topicId, Consume
                 .filter(file -> file.getFileName().toString().contains(REPORTED)
                         && !file.toString().endsWith(Checkpoint.TEMPORARY))
                 .toList();
+    }
+
+    /** Gives a reported file the name of an unreported one, if it begins at or above its log's offset. Returns whether it did. */
+    static boolean dismiss(Disk disk, Path file, ToLongFunction<LogName> fromOffset) {
+        Matcher range = REPORTED_RANGE.matcher(file.getFileName().toString());
+        LogName log =
+                DirectoryNames.parse(file.getParent().getFileName().toString()).orElseThrow();
+        if (!range.find() || Long.parseLong(range.group(1)) < fromOffset.applyAsLong(log)) {
+            return false;
+        }
+        try {
+            disk.rename(file, file.resolveSibling(range.replaceFirst("-$1-$2")));
+            disk.forceDirectory(file.getParent());
+            return true;
+        } catch (IOException e) {
+            LOG.atWarn().addKeyValue("file", file).setCause(e).log("A needless salvage file cannot be renamed");
+            return false;
+        }
     }
 
     /**

@@ -109,7 +109,7 @@ public record LeaderResponse(
             remover.restartAfter(prefix.get(), removedEnd);
             remover.followStart(startOffset, startDigest);
         } else if (diverging != null) {
-            remover.remove(truncation(log, replica.role()));
+            remover.remove(truncation(log, replica));
         } else {
             append(log, remover, uncached);
             replica.role().replicated(log.view(), highWatermark);
@@ -117,10 +117,11 @@ public record LeaderResponse(
         }
     }
 
-    private Removal truncation(PartitionLog log, ReplicaRole role) {
+    private Removal truncation(PartitionLog log, Replica replica) {
         LogView view = log.view();
         long offset = Divergence.truncationOffset(view, diverging);
-        long committed = Math.max(role.watermarks(view).high(), view.removals().endOffset());
+        long committed =
+                Math.max(replica.durableWatermarks(view).high(), view.removals().endOffset());
         // After an unclean election, the truncated records may be the reason why compaction removed earlier ones.
         return offset < committed && log.options().compaction().enabled()
                 ? Removal.restartAt(startOffset, Reason.LEADER_TRUNCATION)

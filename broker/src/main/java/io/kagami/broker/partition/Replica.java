@@ -1,9 +1,11 @@
 package io.kagami.broker.partition;
 
 import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.partition.core.Watermarks;
 import io.kagami.log.DamagedRange;
 import io.kagami.log.LogIntegrity;
 import io.kagami.log.LogPrefix;
+import io.kagami.log.LogView;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -14,6 +16,9 @@ public interface Replica extends Partition {
     }
 
     ReplicaRole role();
+
+    /** The watermarks without the {@link ProvisionalBatches} at their end. Only a log that ends below these has lost records. */
+    Watermarks durableWatermarks(LogView view);
 
     /** The metadata index of the last pending truncation that is durable in this log, or -1. */
     long truncatedIndex();

@@ -3,6 +3,8 @@ package io.kagami.broker.server;
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.config.ClusterConfig;
 import io.kagami.broker.metadata.RaftCluster;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.Registration;
 import io.kagami.broker.metadata.core.Registration.Endpoint;
@@ -114,6 +116,19 @@ public final class ClusterMember implements AutoCloseable {
         return Optional.ofNullable(cluster.image().topics().get(name.topic()))
                 .filter(topic -> watermarksAtStart.containsKey(new PartitionId(topic.id(), name.partition())))
                 .map(topic -> Uuids.toJava(topic.id()));
+    }
+
+    /**
+     * The offset from which a torn tail of the log is expected, or {@link Long#MAX_VALUE}. Such a tail has provisional lag rows, and any other
+     * acknowledged row in it is flushed on another replica.
+     */
+    public long provisionalOffset(LogName name) {
+        ClusterImage image = cluster.image();
+        if (!name.topic().equals(OwnTopics.MIRROR_STATE) || !image.allowsProvisionalLag(name.partition())) {
+            return Long.MAX_VALUE;
+        }
+        PartitionId id = new PartitionId(image.topics().get(name.topic()).id(), name.partition());
+        return watermarksAtStart.getOrDefault(id, Watermarks.ZERO).high();
     }
 
     public void scrub(FileCheck check) {

@@ -46,6 +46,8 @@ public enum Feature {
     LOGIN_CHECK(7),
     /** The metadata has the heads and rounds of the backup to a bucket. */
     BUCKET(7),
+    /** Lag checkpoints may be replicated without a flush, and offset gaps allow for their loss. */
+    PROVISIONAL_LAG(7),
     /** The tail of a stopped topic on its source is stored and can be salvaged. */
     SOURCE_TAIL(7);
 

@@ -117,6 +117,7 @@ public final class StateTable {
 
         private final Map<StoreKey, StoreRow> rows = new LinkedHashMap<>();
         private long bytes;
+        private boolean provisional = true;
 
         private Batch() {}
 
@@ -125,7 +126,13 @@ public final class StateTable {
             return bytes;
         }
 
+        /** Whether it has only lag rows that need no flush. */
+        public boolean isProvisional() {
+            return provisional;
+        }
+
         private void write(StoreKey key, Object value) {
+            provisional = false;
             StoreRow row = new StoreRow(StoreRecords.key(key), encode(value));
             changed.put(key, value);
             rows.put(key, row);
@@ -199,9 +206,12 @@ public final class StateTable {
             write(key, value);
         }
 
-        public void putLag(StoreKey.OfLagClock key, LagClock clock, Map<StoreKey.OfLag, LagSample> samples) {
+        public void putLag(
+                StoreKey.OfLagClock key, LagClock clock, Map<StoreKey.OfLag, LagSample> samples, boolean flush) {
+            boolean staysProvisional = provisional && !flush;
             samples.forEach(this::write);
             write(key, clock);
+            provisional = staysProvisional;
         }
 
         /** Appends the key's current value again. */

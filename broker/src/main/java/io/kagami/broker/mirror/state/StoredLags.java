@@ -6,6 +6,7 @@ import io.kagami.broker.mirror.core.StateTable;
 import io.kagami.broker.mirror.core.StoreKey;
 import io.kagami.broker.mirror.core.StoredKeys;
 import io.kagami.log.disk.Checkpoint;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.lag.LagClock;
 import io.kagami.mirror.core.lag.LagSample;
 import io.kagami.mirror.ports.LagStore;
@@ -37,22 +38,26 @@ record StoredLags(Cluster cluster, StateShards shards) implements LagStore {
                 samples.put(new MirrorPartition(mirror, topic, key.topicId(), key.partition()), sample);
             }
         });
-        return new Checkpoint(clock, samples);
+        // The present minimum ISR proves nothing, because operators lower it after a disaster.
+        boolean replicated = !image.brokers().singleNode() || image.incidents().recoveryIndex() > 0;
+        return new Checkpoint(clock, samples, replicated && image.brokers().supports(Feature.PROVISIONAL_LAG));
     }
 
     @Override
-    public CompletionStage<Void> putLag(String mirror, Checkpoint changes) {
-        return shardOf(mirror).thenCompose(shard -> shards.writeHere(shard, batch -> write(batch, mirror, changes)));
+    public CompletionStage<Boolean> putLag(String mirror, Checkpoint changes) {
+        return shardOf(mirror)
+                .thenCompose(shard -> shards.writeHere(shard, batch -> write(batch, shard, mirror, changes)));
     }
 
-    private Void write(StateTable.Batch batch, String mirror, Checkpoint changes) {
+    private boolean write(StateTable.Batch batch, int shard, String mirror, Checkpoint changes) {
         Map<StoreKey.OfLag, LagSample> rows = new HashMap<>();
         changes.samples().forEach((id, sample) -> cluster.image()
                 .topic(id.topicId())
                 .filter(topic -> mirror.equals(topic.mirror()))
                 .ifPresent(topic ->
                         rows.put(new StoreKey.OfLag(mirror, topic.id(), topic.incarnation(), id.partition()), sample)));
-        batch.putLag(new StoreKey.OfLagClock(mirror), changes.clock(), rows);
-        return null;
+        boolean flush = !changes.provisional() || !cluster.image().allowsProvisionalLag(shard);
+        batch.putLag(new StoreKey.OfLagClock(mirror), changes.clock(), rows, flush);
+        return flush;
     }
 }

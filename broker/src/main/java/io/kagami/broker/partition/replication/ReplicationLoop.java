@@ -288,7 +288,7 @@ public final class ReplicationLoop implements AutoCloseable {
                 cluster.nodeId(),
                 known,
                 view,
-                replica.watermarks(view).high(),
+                replica.durableWatermarks(view).high(),
                 replica.role().unreported(),
                 replica.truncatedIndex());
     }

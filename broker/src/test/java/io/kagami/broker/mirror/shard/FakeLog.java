@@ -63,7 +63,12 @@ final class FakeLog implements RecordLog {
     }
 
     @Override
-    public CompletionStage<Long> append(List<StoreRow> added) {
+    public CompletionStage<Void> replicated() {
+        return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public CompletionStage<Long> append(List<StoreRow> added, boolean provisional) {
         CompletableFuture<Long> done = new CompletableFuture<>();
         tasks.add(() -> {
             if (appendFails.getAsBoolean()) {

@@ -5,6 +5,8 @@ import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PartitionImage;
+import io.kagami.broker.mirror.core.StoreKey;
+import io.kagami.broker.mirror.core.StoreRecords;
 import io.kagami.broker.mirror.shard.LedShards;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Replica;
@@ -24,6 +26,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.utils.Utils;
 
 /** The rules that hold at each step of every simulation. A broken one loses a record only if a rare fault follows at once. */
 final class StepAudit {
@@ -72,7 +78,7 @@ final class StepAudit {
         }
     }
 
-    /** A leader appends the next batch only after it has responded, so only the remains of a failed append may be unflushed at a response. */
+    /** A leader appends the next batch only after it has responded, so only provisional lag rows and the remains of a failed append may be unflushed at a response. */
     private void checkFlushed(Node node, LedShards.Shard<?, ?> shard) {
         TopicPartition partition =
                 new TopicPartition(shard.partition().topic(), shard.partition().partition());
@@ -80,9 +86,25 @@ final class StepAudit {
                 shard.partition().tenure() != shard.tenure()
                         || shard.partition().mode() == Partition.Mode.OFFLINE
                         || NodeFiles.of(node, partition, ".log").stream()
-                                .noneMatch(file -> PageCache.unflushed(file).hasRemaining()),
+                                .allMatch(file -> hasOnlyProvisionalLag(PageCache.unflushed(file))),
                 Invariant.FLUSHED,
                 () -> node + " acknowledges a write to " + partition + " before its flush");
+    }
+
+    private boolean hasOnlyProvisionalLag(ByteBuffer tail) {
+        MemoryRecords records = MemoryRecords.readableRecords(tail);
+        for (RecordBatch batch : records.batches()) {
+            if (nodes.size() == 1 || batch.baseSequence() == RecordBatch.NO_SEQUENCE) {
+                return false;
+            }
+            for (Record row : batch) {
+                StoreKey key = StoreRecords.key(Utils.toArray(row.key()));
+                if (!row.hasValue() || !(key instanceof StoreKey.OfLag || key instanceof StoreKey.OfLagClock)) {
+                    return false;
+                }
+            }
+        }
+        return records.validBytes() == records.sizeInBytes();
     }
 
     /** The controller may already have accepted a proposed member. One with other metadata or a reopened log may have lost records since its fetch. */

@@ -4,6 +4,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.lag.LagClock;
+import io.kagami.mirror.core.lag.LagDrift;
 import io.kagami.mirror.core.lag.LagSample;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LagStore;
@@ -47,6 +48,9 @@ public final class LagCheckpoints {
     /** The samples that are known to be stored, in their shared form. */
     private final Map<MirrorPartition, LagSample> stored = new HashMap<>();
 
+    /** Of each sample with a provisional successor, the version that was last flushed. */
+    private final Map<MirrorPartition, LagSample> flushedSamples = new HashMap<>();
+
     /** By node, its wall clock less the {@link LagClock}. */
     private final Map<Integer, Long> wallOffsetsMs = new HashMap<>();
 
@@ -54,6 +58,11 @@ public final class LagCheckpoints {
     private LagClock clock = LagClock.INITIAL;
     private Map<String, Long> flushedSyncs = Map.of();
     private long polledAtMs;
+
+    /** From then on, a checkpoint is flushed. It is 0 while the flushed samples are unknown, as after a load or a failed write. */
+    private long flushDueAtMs;
+
+    private boolean unflushed;
     private boolean reachable = true;
     private boolean running;
     private boolean flushing;
@@ -76,6 +85,7 @@ public final class LagCheckpoints {
         memory.load(loaded);
         dropReplaced();
         stored.putAll(loaded.samples());
+        unflushed = loaded.provisional() && !stored.isEmpty();
         storedClock = loaded.clock();
         clock = storedClock;
         clock.wallMs().forEach((node, wallMs) -> wallOffsetsMs.put(node, wallMs - clock.nowMs()));
@@ -95,7 +105,7 @@ public final class LagCheckpoints {
         mirror.executor().after(TICK_MS, this::tick);
     }
 
-    /** Stores all that the leaders know now. The stage also completes after a failure, which the next poll retries. */
+    /** Stores and flushes all that the leaders know now. The stage also completes after a failure, which the next poll retries. */
     public CompletionStage<Void> request() {
         if (requested == null) {
             requested = new CompletableFuture<>();
@@ -178,20 +188,31 @@ public final class LagCheckpoints {
                 clock.idleAtMs() != storedClock.idleAtMs() || clock.offsetsAtMs() != storedClock.offsetsAtMs();
         boolean silent = clock.idleAtMs() == previousMs;
         boolean due = forced || silent || memory.nowMs() - storedClock.nowMs() >= IDLE_MS;
-        if (mirror.cluster().supports(Feature.FORMAT_8) && (!changed.isEmpty() || (advanced && due))) {
-            write(changed.entrySet().iterator(), then);
+        boolean flush = forced
+                || memory.nowMs() >= flushDueAtMs
+                || changed.entrySet().stream().anyMatch(each -> needsFlush(each.getKey(), each.getValue()));
+        if (mirror.cluster().supports(Feature.FORMAT_8)
+                && (!changed.isEmpty() || (advanced && due) || (flush && unflushed))) {
+            write(changed.entrySet().iterator(), flush, then);
         } else {
             then.run();
         }
     }
 
+    private boolean needsFlush(MirrorPartition id, LagSample next) {
+        return !stored.containsKey(id) || !LagDrift.allows(flushedSamples.getOrDefault(id, stored.get(id)), next);
+    }
+
     /** Only the last write advances the shared times, because a sample that still refers to them may have fallen behind. */
-    private void write(Iterator<Map.Entry<MirrorPartition, LagSample>> rest, Runnable then) {
+    private void write(Iterator<Map.Entry<MirrorPartition, LagSample>> rest, boolean flush, Runnable then) {
         Map<MirrorPartition, LagSample> some = new HashMap<>();
         while (rest.hasNext() && some.size() < SAMPLES_PER_WRITE) {
             Map.Entry<MirrorPartition, LagSample> each = rest.next();
             some.put(each.getKey(), each.getValue());
-            stored.remove(each.getKey());
+            LagSample before = stored.remove(each.getKey());
+            if (before != null) {
+                flushedSamples.putIfAbsent(each.getKey(), before);
+            }
         }
         onClock(mirror.leadership().self(), 0);
         long nowMs = memory.nowMs();
@@ -199,18 +220,24 @@ public final class LagCheckpoints {
         wallOffsetsMs.forEach((node, offsetMs) -> wallMs.put(node, nowMs + offsetMs));
         LagClock next = (rest.hasNext() ? storedClock : clock).at(nowMs, wallMs);
         mirror.onLoop(
-                mirror.lags().putLag(mirror.name(), new LagStore.Checkpoint(next, some)),
-                written -> {
+                mirror.lags().putLag(mirror.name(), new LagStore.Checkpoint(next, some, !flush)),
+                flushed -> {
+                    unflushed = !flushed;
+                    if (flushed) {
+                        flushedSamples.clear();
+                        flushDueAtMs = nowMs + LagDrift.UNFLUSHED_MS_MAX;
+                    }
                     failing = false;
                     stored.putAll(some);
                     storedClock = next;
                     if (rest.hasNext()) {
-                        write(rest, then);
+                        write(rest, flush || flushed, then);
                     } else {
                         then.run();
                     }
                 },
                 failure -> {
+                    flushDueAtMs = 0;
                     onFailure(failure);
                     then.run();
                 });

@@ -69,9 +69,9 @@ public final class OffsetGaps {
             for (MirrorPartition id : mirror.partitionsOf(topic)) {
                 Optional<PartitionStatus> part = Optional.ofNullable(parts.get(id.at()));
                 LagSample sample = lags.sample(id);
-                long sourceEnd = Math.max(
-                        sample.sourceEnd(),
-                        part.map(status -> status.fetch().sourceEnd().offset()).orElse(-1L));
+                long reportedEnd =
+                        part.map(status -> status.fetch().sourceEnd().offset()).orElse(-1L);
+                long sourceEnd = Math.max(sample.sourceEnd(), reportedEnd);
                 long mirroredEnd = Math.max(
                         mirror.handedOverOffset(id),
                         part.flatMap(PartitionStatus::log)
@@ -81,9 +81,12 @@ public final class OffsetGaps {
                 OffsetGap gap = size == OffsetGap.AUTO
                         ? OffsetGap.estimate(
                                 knownEnd,
-                                sample.peakRate() < 0 ? highestRate : sample.peakRate(),
+                                lags.peakRateMax(sample.peakRate() < 0 ? highestRate : sample.peakRate()),
                                 sample.measuredAtMs() < 0 ? sourceSilentMs : lags.silentMs(sample))
                         : new OffsetGap(knownEnd, size, false);
+                if (reportedEnd < 0) {
+                    gap = gap.widenedBy(lags.lostOffsetsMax(sample));
+                }
                 String name = id.topic() + "-" + id.partition();
                 if (gap.estimated() && sample.peakRate() < 0) {
                     withoutRate.add(name);

@@ -31,6 +31,11 @@ public record OffsetGap(long knownEnd, long size, boolean estimated) {
         return new OffsetGap(knownEnd, Math.max(ESTIMATE_MIN, Math.round(offsets)), true);
     }
 
+    /** The addition alone never makes the gap too large. */
+    public OffsetGap widenedBy(long offsets) {
+        return isTooLarge() ? this : new OffsetGap(knownEnd, size + Math.min(offsets, SIZE_MAX - size), estimated);
+    }
+
     /** Also leaves room for the records that follow the gap. */
     public boolean isTooLarge() {
         return size > SIZE_MAX || knownEnd > Long.MAX_VALUE - 2 * SIZE_MAX;
