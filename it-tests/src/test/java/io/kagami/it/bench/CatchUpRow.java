@@ -125,9 +125,11 @@ record CatchUpRow(String codec, int partitions, Variant variant) implements Row 
                 source.resume(FOLLOWER_NODE);
                 return () -> source.stop(FOLLOWER_NODE);
             });
-            long began = System.nanoTime();
-            while (Wait.secondsSince(began) < lab.options().warmUpSeconds()) {
-                Progress.say("follower, warm-up: " + Report.brief(follower(topic, lab)));
+            double seconds = 0;
+            while (seconds < lab.options().warmUpSeconds()) {
+                Map<String, Double> figures = follower(topic, lab);
+                Progress.say("follower, warm-up: " + Report.brief(figures));
+                seconds += Math.max(1, figures.get("measured s"));
             }
         }
         return follower(topic, lab);

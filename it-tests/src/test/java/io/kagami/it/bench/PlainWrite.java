@@ -25,7 +25,10 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** The limit that the page cache and the disk set for a copy: one thread per replica appends to a new file and, like the brokers, does not fsync. The faster of a buffered and a direct write counts. */
+/**
+ * The limit that the page cache and the disk set for a copy: one thread per replica appends to a new file and, like the brokers, does not fsync.
+ * The faster of a buffered and a direct write counts.
+ */
 final class PlainWrite {
     private static final int WRITE_BYTES = 4 << 20;
     private static final int SEND_BUFFER_BYTES = 1 << 20;

@@ -44,7 +44,6 @@ final class WarmMirrorMaker implements AutoCloseable {
         config.put("offset-syncs.topic.location", "target");
         // A task that outlives its stop would write into the next copy.
         config.put("dst.task.shutdown.graceful.timeout.ms", "60000");
-        config.put("dst.plugin.discovery", "service_load");
         worker = MirrorMaker.host(
                 dir, route.source().get("bootstrap.servers"), route.destination(), route.topic(), config);
     }
