@@ -2,6 +2,7 @@ package io.kagami.it.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.it.support.BucketView;
 import io.kagami.it.support.Cli;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
@@ -16,6 +17,7 @@ import io.kagami.it.support.security.SecuredClients;
 import io.kagami.it.support.security.SecuredKagami;
 import io.kagami.protocol.MirrorMessages.MirrorLeftOut;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -223,6 +225,88 @@ class FormatVersionsIT {
             Fill.one(source.bootstrap(), "held");
             Eventually.succeeds(SOON, () -> assertThat(Reading.values(kagami, "held", "read_committed"))
                     .containsExactly("a", "b", "served"));
+        }
+    }
+
+    @Test
+    @FullTier
+    void version9ReadsItsOffloadedRecordsAndKeepsItsSalvagedTail() throws IOException {
+        try (KagamiProcess source = FormatFixtures.open(9, "source");
+                KagamiProcess kagami = FormatFixtures.emptyNode("format-9-standby")) {
+            FormatFixtures.unzip(9, "standby", kagami);
+            FormatFixtures.unzip(9, "bucket", kagami.dir().resolve("bucket"));
+            assertThat(kagami.data().resolve("payments-0/evicted-range-checkpoint"))
+                    .exists();
+            kagami.configure("bucket.url", "file:/proc/self/cwd/bucket");
+            kagami.configure("remote.log.storage.system.enable", "true");
+            kagami.start();
+            assertContentOfVersion9(kagami, "a", "b", "c", "d");
+            FormatFixtures.assertContinues(source, kagami, "dr", "running");
+
+            Path salvage = kagami.data().resolve("salvage/stopped-0");
+            String file = salvage.resolve(salvage.toFile().list()[0]).toString();
+            Cli.kagami("salvage", "produce", file, "--topic=stopped", "--yes", "--bootstrap-server", kagami.bootstrap())
+                    .ok();
+            assertThat(Reading.values(kagami, "stopped", "read_committed")).containsExactly("a", "b", "c", "tail");
+        }
+    }
+
+    @Test
+    void theLastPointOfVersion9IsRecovered() throws IOException {
+        assertRecovers("latest", "a", "b", "c", "d");
+    }
+
+    @Test
+    @FullTier
+    void aPinOfVersion9IsRecovered() throws IOException {
+        assertRecovers("before", "a", "b", "c");
+    }
+
+    private static void assertRecovers(String point, String... localValues) throws IOException {
+        try (KagamiProcess kagami = FormatFixtures.emptyNode("format-9-" + point)) {
+            Path bucket = kagami.dir().resolve("bucket");
+            Path original = kagami.dir().resolve("original");
+            FormatFixtures.unzip(9, "bucket", bucket);
+            FormatFixtures.unzip(9, "standby", original);
+            try (BucketView view = new BucketView(Map.of("bucket.url", "file:" + bucket))) {
+                assertThat(view.read(view.lastComplete().orElseThrow()).heads().values())
+                        .anyMatch(head -> head.tail().isPresent())
+                        .anyMatch(head -> head.offloadedEnd() > 0
+                                && !head.chunks().pages().isEmpty());
+            }
+            kagami.configure("bucket.url", "file:" + bucket);
+            String config = "--config=" + kagami.configFile();
+            Path key = original.resolve("cluster_metadata/mirror-secrets.key");
+            Cli.kagami("bucket", "verify", config).ok();
+            Cli.kagami("bucket", "recover", config, "--at=" + point, "--key-file=" + key)
+                    .ok();
+            kagami.start();
+            assertContentOfVersion9(kagami, localValues);
+        }
+    }
+
+    private static void assertContentOfVersion9(KagamiProcess kagami, String... localValues) {
+        try (Admin admin = Fill.admin(kagami.bootstrap());
+                Operator operator = new Operator(kagami)) {
+            assertThat(Reading.values(kagami, "local", "read_committed")).containsExactly(localValues);
+            assertThat(Reading.values(kagami, "running", "read_committed")).containsExactly("a", "b", "c");
+            assertThat(String.join(" ", Reading.values(kagami, "payments", "read_committed")))
+                    .isEqualTo("a b c committed 0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16");
+            assertThat(Reading.values(kagami, "payments", "read_uncommitted")).contains("aborted", "open");
+            assertThat(Fill.get(admin.listConsumerGroupOffsets("billing").partitionsToOffsetAndMetadata())
+                            .get(new TopicPartition("running", 0))
+                            .offset())
+                    .isEqualTo(2);
+            assertThat(Fill.get(admin.describeUserScramCredentials().users())).containsExactly("app");
+            assertThat(operator.ledger("stopped")).anyMatch(entry -> entry.containsValue("TAIL_SALVAGED"));
+
+            kagami.mirrors("failover", "cut", "--topics", "all").ok();
+            assertThat(operator.receipts("exact")).singleElement().satisfies(receipt -> assertThat(receipt)
+                    .containsKey("cut"));
+            assertThat(Reading.values(kagami, "exact", "read_committed")).containsExactly("a");
+            assertThat(Eventually.ends(kagami.bootstrap(), List.of("exact")).values())
+                    .singleElement()
+                    .matches(end -> end > 1000);
         }
     }
 

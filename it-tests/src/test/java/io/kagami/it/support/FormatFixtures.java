@@ -20,21 +20,27 @@ public final class FormatFixtures {
     }
 
     public static KagamiProcess open(int version, String fixture) throws IOException {
-        // The fixtures age, and their records and committed offsets must not expire.
-        KagamiProcess kagami = KagamiProcess.stopped(
-                "format-" + version + "-" + fixture,
-                Map.of("offsets.retention.minutes", "2147483647", "log.retention.ms", "-1"));
+        KagamiProcess kagami = emptyNode("format-" + version + "-" + fixture);
         unzip(version, fixture, kagami);
         kagami.start();
         return kagami;
     }
 
+    public static KagamiProcess emptyNode(String name) {
+        // The fixtures age, and their records and committed offsets must not expire.
+        return KagamiProcess.stopped(name, Map.of("offsets.retention.minutes", "2147483647", "log.retention.ms", "-1"));
+    }
+
     public static void unzip(int version, String fixture, KagamiProcess kagami) throws IOException {
+        unzip(version, fixture, kagami.data());
+    }
+
+    public static void unzip(int version, String fixture, Path directory) throws IOException {
         try (ZipInputStream zip = new ZipInputStream(
                 FormatFixtures.class.getResourceAsStream("/format-" + version + "/" + fixture + ".zip"))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
                 if (!entry.isDirectory()) {
-                    Path file = kagami.data().resolve(entry.getName());
+                    Path file = directory.resolve(entry.getName());
                     Files.createDirectories(file.getParent());
                     Files.copy(zip, file);
                 }
