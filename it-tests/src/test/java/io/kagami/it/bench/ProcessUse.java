@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /** What a process has used, from {@code /proc}. Linux only. */
-final class ProcessUse {
+public final class ProcessUse {
     /** The share of one core that JIT compilation took, which shows how warm a system was. */
     static final String COMPILER_CPU = "JIT CPU %";
 
@@ -75,8 +75,25 @@ final class ProcessUse {
     }
 
     /** Memory resident now, MiB; pages of mapped files count. */
-    static double residentMiB(long pid) {
+    public static double residentMiB(long pid) {
         return statusMiB(read(pid, "status"), "VmRSS:");
+    }
+
+    /** Includes sockets. */
+    public static int openFiles(long pid) {
+        return entries(pid, "fd");
+    }
+
+    public static int threads(long pid) {
+        return entries(pid, "task");
+    }
+
+    private static int entries(long pid, String directory) {
+        try (Stream<Path> entries = Files.list(Path.of("/proc", Long.toString(pid), directory))) {
+            return (int) entries.count();
+        } catch (IOException e) {
+            throw new UncheckedIOException("process " + pid + " cannot be measured; has it ended?", e);
+        }
     }
 
     static double statusMiB(String status, String key) {

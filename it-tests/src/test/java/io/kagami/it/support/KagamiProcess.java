@@ -51,6 +51,19 @@ public final class KagamiProcess implements AutoCloseable {
             .map(name -> "-D" + name + "=" + System.getProperty(name) + " ")
             .collect(Collectors.joining());
 
+    /** Retention is off because the records of tests have old timestamps. */
+    private static final Map<String, String> TEST_DEFAULTS = Map.of(
+            "offsets.topic.num.partitions",
+            "4",
+            "transaction.state.log.num.partitions",
+            "4",
+            "mirror.state.topic.num.partitions",
+            "4",
+            "group.initial.rebalance.delay.ms",
+            "0",
+            "log.retention.ms",
+            "-1");
+
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     private final String name;
@@ -66,7 +79,8 @@ public final class KagamiProcess implements AutoCloseable {
     private Path archiveToCreate;
     private String failpointOption = "";
     private int filesMax;
-    private Process process;
+    private boolean asShipped;
+    private volatile Process process;
 
     private KagamiProcess(String name, String heap, Map<String, String> config) {
         this.name = name;
@@ -77,12 +91,7 @@ public final class KagamiProcess implements AutoCloseable {
         this.config.put("listeners", "PLAINTEXT://127.0.0.1:" + port);
         this.config.put("log.dirs", data().toString());
         this.config.put("metrics.listener", "http://127.0.0.1:" + metricsPort);
-        this.config.put("offsets.topic.num.partitions", "4");
-        this.config.put("transaction.state.log.num.partitions", "4");
-        this.config.put("mirror.state.topic.num.partitions", "4");
-        this.config.put("group.initial.rebalance.delay.ms", "0");
-        // records of tests have timestamps of long ago
-        this.config.put("log.retention.ms", "-1");
+        this.config.putAll(TEST_DEFAULTS);
         this.config.putAll(config);
     }
 
@@ -109,6 +118,14 @@ public final class KagamiProcess implements AutoCloseable {
     /** What every later start may have of open files and connections. */
     public KagamiProcess filesMax(int most) {
         filesMax = most;
+        return this;
+    }
+
+    /** Later starts have the product's defaults and the launcher's JVM options, instead of those that make tests fast. */
+    public KagamiProcess asShipped() {
+        asShipped = true;
+        config.keySet().removeAll(TEST_DEFAULTS.keySet());
+        config.keySet().removeAll(KagamiCluster.SHORT_SESSIONS.keySet());
         return this;
     }
 
@@ -160,12 +177,14 @@ public final class KagamiProcess implements AutoCloseable {
                     .redirectErrorStream(true)
                     .redirectInput(new File("/dev/null"))
                     .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-            builder.environment().put("KAGAMI_HEAP_OPTS", "-Xms" + heap + " -Xmx" + heap);
-            builder.environment()
-                    .put(
-                            "KAGAMI_JVM_OPTS",
-                            LEAK_DETECTION + "-XX:MaxDirectMemorySize=256m " + FIRST_COMPILER + jvmOptions + " "
-                                    + failpointOption + " " + archiveOptions());
+            if (!asShipped) {
+                builder.environment().put("KAGAMI_HEAP_OPTS", "-Xms" + heap + " -Xmx" + heap);
+                builder.environment()
+                        .put(
+                                "KAGAMI_JVM_OPTS",
+                                LEAK_DETECTION + "-XX:MaxDirectMemorySize=256m " + FIRST_COMPILER + jvmOptions + " "
+                                        + failpointOption + " " + archiveOptions());
+            }
             process = builder.start();
             Process started = process;
             Runtime.getRuntime().addShutdownHook(new Thread(started::destroyForcibly, "end-" + name));

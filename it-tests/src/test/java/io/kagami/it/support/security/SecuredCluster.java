@@ -39,7 +39,7 @@ public record SecuredCluster(KagamiCluster nodes, Map<Integer, String> addresses
         return secured;
     }
 
-    private static Map<String, String> nodeConfig(CertificateAuthority ca) throws Exception {
+    public static Map<String, String> nodeConfig(CertificateAuthority ca) throws Exception {
         Map<String, String> jaas = new HashMap<>(Map.of("username", "node", "password", Canary.password("node")));
         for (String user : new String[] {"node", "admin", "app"}) {
             jaas.put("user_" + user, Canary.password(user));

@@ -1,0 +1,122 @@
+package io.kagami.it.soak;
+
+import io.kagami.it.bench.ProcessUse;
+import io.kagami.it.support.Cli;
+import io.kagami.it.support.Fill;
+import io.kagami.it.support.KagamiCluster;
+import io.kagami.it.support.Scraped;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Measures the nodes every five seconds and after each episode, and appends the values to {@code samples.csv}. */
+final class Sampler implements AutoCloseable {
+    enum Measure {
+        LAG_OFFSETS,
+        LIVE_HEAP_MIB,
+        RSS_MIB,
+        OPEN_FILES,
+        THREADS
+    }
+
+    /** @param moment the episode that has just ended, or empty for a periodic sample */
+    record Sample(long second, int node, String moment, Measure measure, double value) {}
+
+    private static final Pattern LIVE_BYTES = Pattern.compile("(?m)^Total\\s+\\d+\\s+(\\d+)");
+
+    private final KagamiCluster nodes;
+    private final long startNanos = System.nanoTime();
+    private final List<Sample> samples;
+    private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(3);
+    private final List<Future<?>> tasks = new ArrayList<>();
+
+    /** @param samples receives the samples from several threads */
+    Sampler(KagamiCluster nodes, List<Sample> samples, Findings findings) {
+        this.nodes = nodes;
+        this.samples = samples;
+        Report.append("samples.csv", "second,node,moment,measure,value\n");
+        for (int id : nodes.ids()) {
+            tasks.add(timer.scheduleWithFixedDelay(
+                    () -> {
+                        try {
+                            sampleLag(id);
+                            sampleProcess(id, "");
+                        } catch (UncheckedIOException | IllegalStateException nodeIsDown) {
+                            findings.count("missedSamples", 1);
+                        }
+                    },
+                    0,
+                    5,
+                    TimeUnit.SECONDS));
+        }
+    }
+
+    long seconds() {
+        return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
+    }
+
+    /** The live heap needs a full collection, so it is measured only here. The histograms show what has grown. */
+    void sampleAfter(String episode) {
+        tasks.stream().filter(Future::isDone).forEach(Fill::get);
+        String jcmd = Path.of(System.getProperty("java.home"), "bin/jcmd").toString();
+        for (int id : nodes.ids()) {
+            sampleProcess(id, episode);
+            String histogram = Cli.run(jcmd, List.of("" + nodes.node(id).pid(), "GC.class_histogram"))
+                    .ok()
+                    .out();
+            long bytes = Long.parseLong(LIVE_BYTES
+                    .matcher(histogram)
+                    .results()
+                    .findFirst()
+                    .orElseThrow()
+                    .group(1));
+            add(id, episode, Measure.LIVE_HEAP_MIB, bytes / 1048576.0);
+            Report.append(
+                    "heap-" + id + ".log",
+                    histogram
+                            .lines()
+                            .limit(200)
+                            .collect(Collectors.joining(
+                                    "\n", "After " + episode + " at " + seconds() + " s, process ", "\n")));
+        }
+    }
+
+    private void sampleLag(int id) {
+        Scraped.of(nodes.node(id))
+                .text()
+                .lines()
+                .filter(line ->
+                        line.startsWith("kagami_mirror_topic_lag{") || line.startsWith("kagami_mirror_push_lag{"))
+                .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+                .filter(Double::isFinite)
+                .reduce(Double::sum)
+                .ifPresent(lag -> add(id, "", Measure.LAG_OFFSETS, lag));
+    }
+
+    private void sampleProcess(int id, String moment) {
+        long pid = nodes.node(id).pid();
+        add(id, moment, Measure.RSS_MIB, ProcessUse.residentMiB(pid));
+        add(id, moment, Measure.OPEN_FILES, ProcessUse.openFiles(pid));
+        add(id, moment, Measure.THREADS, ProcessUse.threads(pid));
+    }
+
+    private synchronized void add(int id, String moment, Measure measure, double value) {
+        long second = seconds();
+        samples.add(new Sample(second, id, moment, measure, value));
+        Report.append(
+                "samples.csv", String.format(Locale.ROOT, "%d,%d,%s,%s,%.2f%n", second, id, moment, measure, value));
+    }
+
+    @Override
+    public void close() {
+        timer.shutdown();
+    }
+}
