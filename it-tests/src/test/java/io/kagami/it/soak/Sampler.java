@@ -10,6 +10,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -23,16 +25,18 @@ final class Sampler implements AutoCloseable {
         LAG_OFFSETS,
         LIVE_HEAP_MIB,
         RSS_MIB,
-        OPEN_FILES,
-        THREADS
-    }
+        OPEN_FILES, THREADS,
+/** The bucket's pools vary by dozens of threads, which could hide a leak elsewhere. */
+THREADS_OUTSIDE_BUCKET_POOLS }
 
     /** @param moment the episode that has just ended, or empty for a periodic sample */
     record Sample(long second, int node, String moment, Measure measure, double value) {}
 
     private static final Pattern LIVE_BYTES = Pattern.compile("(?m)^Total\\s+\\d+\\s+(\\d+)");
 
-    private final KagamiCluster nodes;
+    private static final Set<String> BUCKET_POOLS = Set.of("bucket-io", "bucket-read", "upload");
+
+private final KagamiCluster nodes;
     private final long startNanos = System.nanoTime();
     private final List<Sample> samples;
     private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(3);
@@ -69,10 +73,15 @@ final class Sampler implements AutoCloseable {
         String jcmd = Path.of(System.getProperty("java.home"), "bin/jcmd").toString();
         for (int id : nodes.ids()) {
             sampleProcess(id, episode);
+Map<String, Long> threads = threadsByName(id);
+Report.append("threads-" + id + ".log", "After " + episode + " at " + seconds() + " s: " + threads + "\n");
+threads.keySet().removeAll(BUCKET_POOLS);
+add(id, episode, Measure.THREADS_OUTSIDE_BUCKET_POOLS, threads.values().stream().mapToLong(Long::longValue).sum());
             String histogram = Cli.run(jcmd, List.of("" + nodes.node(id).pid(), "GC.class_histogram"))
                     .ok()
                     .out();
-            long bytes = Long.parseLong(LIVE_BYTES
+            
+long bytes = Long.parseLong(LIVE_BYTES
                     .matcher(histogram)
                     .results()
                     .findFirst()
@@ -89,7 +98,10 @@ final class Sampler implements AutoCloseable {
         }
     }
 
-    private void sampleLag(int id) {
+    private Map<String, Long> threadsByName(int id) {
+return Cli.run("ps", List.of("-L", "-o", "comm=", "-p", "" + nodes.node(id).pid())).ok().out().lines().collect(Collectors.groupingBy(name -> name.replaceAll("[-#\\d]+$", ""), TreeMap::new, Collectors.counting())); }
+
+private void sampleLag(int id) {
         Scraped.of(nodes.node(id))
                 .text()
                 .lines()

@@ -121,7 +121,7 @@ public final class KagamiProcess implements AutoCloseable {
         return this;
     }
 
-    /** Later starts have the product's defaults and the launcher's JVM options, instead of those that make tests fast. */
+    /** Later starts have the product's defaults and the launcher's JVM options, instead of those that make tests fast. Buffers are sampled for leaks. */
     public KagamiProcess asShipped() {
         asShipped = true;
         config.keySet().removeAll(TEST_DEFAULTS.keySet());
@@ -177,7 +177,9 @@ public final class KagamiProcess implements AutoCloseable {
                     .redirectErrorStream(true)
                     .redirectInput(new File("/dev/null"))
                     .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-            if (!asShipped) {
+            if (asShipped) {
+builder.environment().put("KAGAMI_JVM_OPTS", "-Dio.netty.leakDetection.level=simple");
+} else {
                 builder.environment().put("KAGAMI_HEAP_OPTS", "-Xms" + heap + " -Xmx" + heap);
                 builder.environment()
                         .put(
