@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -25,9 +26,11 @@ final class Sampler implements AutoCloseable {
         LAG_OFFSETS,
         LIVE_HEAP_MIB,
         RSS_MIB,
-        OPEN_FILES, THREADS,
-/** The bucket's pools vary by dozens of threads, which could hide a leak elsewhere. */
-THREADS_OUTSIDE_BUCKET_POOLS }
+        OPEN_FILES,
+        THREADS,
+        /** The bucket's pools vary by dozens of threads, which could hide a leak elsewhere. */
+        THREADS_OUTSIDE_BUCKET_POOLS
+    }
 
     /** @param moment the episode that has just ended, or empty for a periodic sample */
     record Sample(long second, int node, String moment, Measure measure, double value) {}
@@ -36,7 +39,7 @@ THREADS_OUTSIDE_BUCKET_POOLS }
 
     private static final Set<String> BUCKET_POOLS = Set.of("bucket-io", "bucket-read", "upload");
 
-private final KagamiCluster nodes;
+    private final KagamiCluster nodes;
     private final long startNanos = System.nanoTime();
     private final List<Sample> samples;
     private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(3);
@@ -73,15 +76,19 @@ private final KagamiCluster nodes;
         String jcmd = Path.of(System.getProperty("java.home"), "bin/jcmd").toString();
         for (int id : nodes.ids()) {
             sampleProcess(id, episode);
-Map<String, Long> threads = threadsByName(id);
-Report.append("threads-" + id + ".log", "After " + episode + " at " + seconds() + " s: " + threads + "\n");
-threads.keySet().removeAll(BUCKET_POOLS);
-add(id, episode, Measure.THREADS_OUTSIDE_BUCKET_POOLS, threads.values().stream().mapToLong(Long::longValue).sum());
+            Map<String, Long> threads = threadsByName(id);
+            Report.append("threads-" + id + ".log", "After " + episode + " at " + seconds() + " s: " + threads + "\n");
+            threads.keySet().removeAll(BUCKET_POOLS);
+            add(
+                    id,
+                    episode,
+                    Measure.THREADS_OUTSIDE_BUCKET_POOLS,
+                    threads.values().stream().mapToInt(Long::intValue).sum());
             String histogram = Cli.run(jcmd, List.of("" + nodes.node(id).pid(), "GC.class_histogram"))
                     .ok()
                     .out();
-            
-long bytes = Long.parseLong(LIVE_BYTES
+
+            long bytes = Long.parseLong(LIVE_BYTES
                     .matcher(histogram)
                     .results()
                     .findFirst()
@@ -99,9 +106,17 @@ long bytes = Long.parseLong(LIVE_BYTES
     }
 
     private Map<String, Long> threadsByName(int id) {
-return Cli.run("ps", List.of("-L", "-o", "comm=", "-p", "" + nodes.node(id).pid())).ok().out().lines().collect(Collectors.groupingBy(name -> name.replaceAll("[-#\\d]+$", ""), TreeMap::new, Collectors.counting())); }
+        return Cli.run(
+                        "ps",
+                        List.of("-L", "-o", "comm=", "-p", "" + nodes.node(id).pid()))
+                .ok()
+                .out()
+                .lines()
+                .collect(Collectors.groupingBy(
+                        name -> name.replaceAll("[-#\\d]+$", ""), TreeMap::new, Collectors.counting()));
+    }
 
-private void sampleLag(int id) {
+    private void sampleLag(int id) {
         Scraped.of(nodes.node(id))
                 .text()
                 .lines()

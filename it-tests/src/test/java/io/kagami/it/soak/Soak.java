@@ -14,9 +14,9 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import org.apache.kafka.common.utils.Utils;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import picocli.CommandLine;
 
 /** The program behind {@code it-tests/soak}. */
 @Command(
@@ -78,9 +78,12 @@ public final class Soak implements Callable<Integer> {
         try {
             Sites sites = new Sites();
             try (sites) {
-                runEpisodes(sites); } finally { Map<String, Double> growth = Growth.judge(List.copyOf(samples), findings);
-summary.put("growthPercent", growth.isEmpty() ? null : growth); }
-            
+                runEpisodes(sites);
+            } finally {
+                Map<String, Double> growth = Growth.judge(List.copyOf(samples), findings);
+                summary.put("growthPercent", growth.isEmpty() ? null : growth);
+            }
+
             if (findings.kinds().isEmpty()) {
                 sites.deleteData();
             }

@@ -178,8 +178,10 @@ public final class KagamiProcess implements AutoCloseable {
                     .redirectInput(new File("/dev/null"))
                     .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
             if (asShipped) {
-builder.environment().put("KAGAMI_JVM_OPTS", "-Dio.netty.leakDetection.level=simple");
-} else {
+                // Otherwise a full collection leaves dead space, which a histogram counts as int arrays.
+                String compactAll = "-XX:MarkSweepDeadRatio=0";
+                builder.environment().put("KAGAMI_JVM_OPTS", "-Dio.netty.leakDetection.level=simple " + compactAll);
+            } else {
                 builder.environment().put("KAGAMI_HEAP_OPTS", "-Xms" + heap + " -Xmx" + heap);
                 builder.environment()
                         .put(
