@@ -31,34 +31,25 @@ public record Parts(List<Object> parts, int sizeInBytes) {
         channel.write(parts.get(last), promise);
     }
 
-    /** Copies the frame into one buffer and releases the parts: for channels that cannot send files. */
+    /** Copies the frame into one buffer and releases the parts. */
     public ByteBuf gather(io.netty.buffer.ByteBufAllocator allocator) throws IOException {
-        ByteBuf out = allocator.buffer(sizeInBytes);
-        try (WritableByteChannel channel = Channels.newChannel(new io.netty.buffer.ByteBufOutputStream(out))) {
+ByteBuf out = null;
+try {
+out = allocator.ioBuffer(sizeInBytes);
             for (Object part : parts) {
                 if (part instanceof ByteBuf bytes) {
                     out.writeBytes(bytes, bytes.readerIndex(), bytes.readableBytes());
                 } else {
-                    copy((FileRegion) part, channel);
+                    SliceRegion region = (SliceRegion) part;
+region.copyTo(out, 0, (int) region.count());
                 }
             }
             return out;
         } catch (IOException | RuntimeException e) {
-            out.release();
+            ReferenceCountUtil.release(out);
             throw e;
         } finally {
             release();
-        }
-    }
-
-    private static void copy(FileRegion region, WritableByteChannel channel) throws IOException {
-        long at = 0;
-        while (at < region.count()) {
-            long moved = region.transferTo(channel, at);
-            if (moved <= 0) {
-                throw new IOException("the file ends " + (region.count() - at) + " bytes before its range does");
-            }
-            at += moved;
         }
     }
 

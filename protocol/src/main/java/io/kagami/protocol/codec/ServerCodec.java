@@ -1,5 +1,6 @@
 package io.kagami.protocol.codec;
 
+import java.util.List;
 import io.kagami.protocol.Api;
 import io.kagami.protocol.ApiTable;
 import io.kagami.protocol.Request;
@@ -30,6 +31,9 @@ public final class ServerCodec extends ChannelDuplexHandler {
 
     /** Assumed for the response of a listing, so that a connection has few of them in memory. */
     private static final int LISTING_BYTES = 4 << 20;
+
+    /** Up to this size, copying the records into the frame costs less than the further system calls of sendfile. */
+    private static final int COPIED_BYTES_MAX = 8 << 10;
 
     private final RequestMemory memory;
     private final BooleanSupplier fromBroker;
@@ -147,6 +151,14 @@ public final class ServerCodec extends ChannelDuplexHandler {
         Parts parts;
         try {
             parts = encode(ctx, response);
+            if (parts.parts().size() > 1 && parts.sizeInBytes() <= COPIED_BYTES_MAX) {
+                parts = new Parts(List.of(parts.gather(ctx.alloc())), parts.sizeInBytes());
+            }
+        } catch (IOException e) {
+            promise.setFailure(e);
+            closing = true;
+            exceptionCaught(ctx, e);
+            return;
         } catch (MalformedFrame | OutOfMemoryError e) {
             // The error concerns direct memory. The client would wait forever if the connection stayed open.
             promise.setFailure(e);

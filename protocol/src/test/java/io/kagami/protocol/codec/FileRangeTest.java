@@ -1,5 +1,6 @@
 package io.kagami.protocol.codec;
 
+import java.io.EOFException;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -44,6 +45,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 class FileRangeTest {
     private static final int FILE_BYTES = 3_000_000;
+private static final int[][] SMALL_RANGES = {{100, 300}, {0, 0}, {7, 61}};
 
     @TempDir
     Path dir;
@@ -135,8 +137,33 @@ class FileRangeTest {
         Parts parts =
                 PartWritable.encode(ByteBufAllocator.DEFAULT, new ResponseHeaderData(), (short) 1, body, (short) 12);
         assertThatThrownBy(() -> parts.gather(ByteBufAllocator.DEFAULT))
-                .isInstanceOf(IOException.class)
-                .hasMessageContaining("1000");
+                .isInstanceOf(EOFException.class);
+        assertThat(leases).hasValue(0);
+    }
+
+    @Test
+    void aSmallResponseLeavesAsOneBuffer() throws IOException {
+        EmbeddedChannel channel = new EmbeddedChannel(new ServerCodec());
+
+        channel.writeOutbound(new Response(request((short) 12), response(true, SMALL_RANGES)));
+
+        ByteBuf sent = channel.readOutbound();
+        ByteBuf expected = RoundTripTest.theirs(new ResponseHeaderData().setCorrelationId(7), (short) 1, response(false, SMALL_RANGES), (short) 12);
+        assertThat(sent.nioBuffer()).isEqualTo(expected.nioBuffer());
+        assertThat(leases).hasValue(0);
+        sent.release();
+        expected.release();
+    }
+
+    @Test
+    void aTruncatedRangeOfASmallResponseClosesTheConnection() throws IOException {
+        EmbeddedChannel channel = new EmbeddedChannel(new ServerCodec());
+        Response response = new Response(request((short) 12), response(true, SMALL_RANGES));
+        file.truncate(150);
+
+        assertThatThrownBy(() -> channel.writeOutbound(response)).isInstanceOf(EOFException.class);
+        assertThat(channel.outboundMessages()).isEmpty();
+        assertThat(channel.isOpen()).isFalse();
         assertThat(leases).hasValue(0);
     }
 
@@ -175,8 +202,11 @@ class FileRangeTest {
 
     /** Three partitions: a large range, no records, a small range. */
     private FetchResponseData response(boolean ofFile) {
+return response(ofFile, new int[][] {{100, 2_500_000}, {0, 0}, {2_999_000, 1_000}, {7, 70_000}});
+}
+
+private FetchResponseData response(boolean ofFile, int[][] ranges) {
         List<FetchResponseData.PartitionData> partitions = new ArrayList<>();
-        int[][] ranges = {{100, 2_500_000}, {0, 0}, {2_999_000, 1_000}, {7, 70_000}};
         for (int i = 0; i < ranges.length; i++) {
             partitions.add(new FetchResponseData.PartitionData()
                     .setPartitionIndex(i)
