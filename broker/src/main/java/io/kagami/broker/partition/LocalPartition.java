@@ -235,28 +235,34 @@ final class LocalPartition implements Replica {
 
     @Override
     public CompletionStage<Void> replicate(LeaderResponse response) {
-        return onLoop(() -> {
-                    refuseIfOffline();
-                    long end = log.view().endOffset();
-                    boolean deferred = false;
-                    if (response.leaderEpoch() == leaderEpoch && response.fetchOffset() == end && role.settled()) {
-                        deferred =
-                                provisional != null && !response.truncates() && provisional.addAll(response.records());
-                        space.replicate(this, log, response);
-                    }
-                    // Records that a crash or a restore brought back could outrank the committed ones in an election.
-                    if (log.view().endOffset() < end) {
-                        return truncation.durable(flushed());
-                    }
-                    boolean grew = log.view().endOffset() > end;
-                    if (grew) {
-                        mirrorWrites.onReplicated(log.view().endOffset());
-                    }
-                    // What the leader forces before it relies on it, its followers force before they acknowledge it.
-                    boolean forced = grew && !deferred && (mirrorWrites.isStopping() || OwnTopics.reserved(topic));
-                    return forced || log.flushDue() ? flushed() : CompletableFuture.<Void>completedFuture(null);
-                })
+        return onLoop(() -> apply(response)).thenCompose(flush -> flush);
+    }
+
+    @Override
+    public CompletionStage<Void> replicate(LeaderResponse response, Executor fetcher) {
+        return onLoop(task -> loop.execute(task, fetcher), () -> apply(response))
                 .thenCompose(flush -> flush);
+    }
+
+    private CompletionStage<Void> apply(LeaderResponse response) {
+        refuseIfOffline();
+        long end = log.view().endOffset();
+        boolean deferred = false;
+        if (response.leaderEpoch() == leaderEpoch && response.fetchOffset() == end && role.settled()) {
+            deferred = provisional != null && !response.truncates() && provisional.addAll(response.records());
+            space.replicate(this, log, response);
+        }
+        // Records that a crash or a restore brought back could outrank the committed ones in an election.
+        if (log.view().endOffset() < end) {
+            return truncation.durable(flushed());
+        }
+        boolean grew = log.view().endOffset() > end;
+        if (grew) {
+            mirrorWrites.onReplicated(log.view().endOffset());
+        }
+        // What the leader forces before it relies on it, its followers force before they acknowledge it.
+        boolean forced = grew && !deferred && (mirrorWrites.isStopping() || OwnTopics.reserved(topic));
+        return forced || log.flushDue() ? flushed() : CompletableFuture.completedFuture(null);
     }
 
     @Override
@@ -781,13 +787,17 @@ final class LocalPartition implements Replica {
     }
 
     private <T> CompletionStage<T> onLoop(Supplier<T> work) {
+        return onLoop(loop, work);
+    }
+
+    private <T> CompletionStage<T> onLoop(Executor queue, Supplier<T> work) {
         CompletableFuture<T> result = new CompletableFuture<>();
         if (loop.inLoop()) {
             settle(result, work);
             return result;
         }
         try {
-            loop.execute(() -> settle(result, work));
+            queue.execute(() -> settle(result, work));
         } catch (RejectedExecutionException e) {
             result.completeExceptionally(e);
         }

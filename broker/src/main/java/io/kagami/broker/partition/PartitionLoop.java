@@ -8,7 +8,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 
 /**
  * A thread that runs the {@link PartitionQueue}s of some partitions of one log directory.
@@ -34,10 +36,15 @@ final class PartitionLoop implements AutoCloseable {
     private final Executor watched;
     private final BiConsumer<String, Throwable> fatal;
     private volatile boolean closing;
-    private volatile long busySinceNanos = NOT_BUSY;
+    private final BooleanSupplier mayDelegate;
+    private final AtomicLong busySinceNanos = new AtomicLong(NOT_BUSY);
+
+    /** The same for a turn that another thread runs. There is at most one. */
+    private final AtomicLong delegatedSinceNanos = new AtomicLong(NOT_BUSY);
 
     /** @param watched runs a task on the calling thread, where a hang of it is seen */
-    PartitionLoop(String name, Executor watched, BiConsumer<String, Throwable> fatal) {
+    PartitionLoop(String name, Executor watched, BooleanSupplier mayDelegate, BiConsumer<String, Throwable> fatal) {
+        this.mayDelegate = mayDelegate;
         this.watched = watched;
         this.fatal = fatal;
         this.name = name;
@@ -69,7 +76,24 @@ final class PartitionLoop implements AutoCloseable {
 
     void schedule(Runnable turn) {
         turns.incrementAndGet();
-        thread.execute(() -> run(turn));
+        thread.execute(() -> run(turn, busySinceNanos));
+    }
+
+    /** Has the executor run the turn if it may, which saves waking this thread. */
+    void delegate(Runnable turn, Executor other) {
+        turns.incrementAndGet();
+        if (closing) {
+            // The thread may have ended already, which the caller must learn now.
+            thread.execute(() -> run(turn, busySinceNanos));
+            return;
+        }
+        other.execute(() -> {
+            if (mayDelegate.getAsBoolean() && delegatedSinceNanos.compareAndSet(NOT_BUSY, Platform.nanoTime())) {
+                run(turn, delegatedSinceNanos);
+            } else {
+                thread.execute(() -> run(turn, busySinceNanos));
+            }
+        });
     }
 
     int queued() {
@@ -78,18 +102,21 @@ final class PartitionLoop implements AutoCloseable {
 
     /** How long the current task has been running, or 0. */
     long busyMs() {
-        long since = busySinceNanos;
+        return Math.max(msSince(busySinceNanos.get()), msSince(delegatedSinceNanos.get()));
+    }
+
+    private static long msSince(long since) {
         return since == NOT_BUSY ? 0 : TimeUnit.NANOSECONDS.toMillis(Platform.nanoTime() - since);
     }
 
-    private void run(Runnable task) {
-        busySinceNanos = Platform.nanoTime();
+    private void run(Runnable task, AtomicLong sinceNanos) {
+        sinceNanos.set(Platform.nanoTime());
         try {
             watched.execute(task);
         } catch (RuntimeException | Error e) {
             fatal.accept(name + " met a broken invariant", e);
         } finally {
-            busySinceNanos = NOT_BUSY;
+            sinceNanos.set(NOT_BUSY);
             if (turns.decrementAndGet() == 0 && closing) {
                 thread.shutdown();
             }

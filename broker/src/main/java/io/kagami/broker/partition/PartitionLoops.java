@@ -21,6 +21,9 @@ public final class PartitionLoops implements AutoCloseable {
     /** The least recently assigned loop comes first. Partitions without a log have the empty key. */
     private final Map<Optional<Path>, Deque<PartitionLoop>> byDirectory = new HashMap<>();
 
+    /** Otherwise no turn is delegated, because a hung disk would block a thread that serves the others too. */
+    private volatile boolean hasOneDirectory;
+
     /**
      * @param watch sees the tasks, which can block in a mapped index
      * @param fatal called when a task has thrown; expected to stop the process
@@ -36,7 +39,9 @@ public final class PartitionLoops implements AutoCloseable {
         Deque<PartitionLoop> loops = byDirectory.computeIfAbsent(directory, any -> new ArrayDeque<>());
         if (loops.size() < loopsPerDirectory) {
             Executor watched = directory.isPresent() ? task -> watch.task(directory.get(), task) : Runnable::run;
-            loops.add(new PartitionLoop("partition-loop-" + all.size(), watched, fatal));
+            loops.add(new PartitionLoop("partition-loop-" + all.size(), watched, () -> hasOneDirectory, fatal));
+            hasOneDirectory =
+                    byDirectory.keySet().stream().filter(Optional::isPresent).count() == 1;
             all.add(loops.getLast());
         } else {
             loops.add(loops.removeFirst());

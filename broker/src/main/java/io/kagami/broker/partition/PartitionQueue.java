@@ -77,14 +77,24 @@ final class PartitionQueue implements Executor {
         }
     }
 
-    private void enqueue(Runnable task) {
-        boolean first;
-        synchronized (tasks) {
-            first = tasks.isEmpty();
-            tasks.add(task);
+    /** As {@link #execute}, but the given executor may get the task if none is ahead of it. It must accept it, and may block on the disk. */
+    void execute(Runnable task, Executor other) {
+        PartitionLoop on = loop;
+        if (addIsFirst(on.admit(task))) {
+            on.delegate(() -> takeTurn(on), other);
         }
-        if (first) {
+    }
+
+    private void enqueue(Runnable task) {
+        if (addIsFirst(task)) {
             scheduleTurn(loop);
+        }
+    }
+
+    private boolean addIsFirst(Runnable task) {
+        synchronized (tasks) {
+            tasks.add(task);
+            return tasks.size() == 1;
         }
     }
 

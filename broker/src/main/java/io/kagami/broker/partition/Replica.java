@@ -8,6 +8,7 @@ import io.kagami.log.LogPrefix;
 import io.kagami.log.LogView;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 
 /** A partition as replication sees it. Any thread. */
 public interface Replica extends Partition {
@@ -31,6 +32,9 @@ public interface Replica extends Partition {
      * completes. Fails with a StorageFault, or with CorruptRecordException for batches that cannot be appended.
      */
     CompletionStage<Void> replicate(LeaderResponse response);
+
+    /** The same, but the executor may get the work if the partition has no other task. It must accept it, and may block on the disk. */
+    CompletionStage<Void> replicate(LeaderResponse response, Executor fetcher);
 
     /** See {@link io.kagami.log.PartitionLog#evictedPrefix}. */
     Optional<LogPrefix> evictedPrefix();

@@ -195,14 +195,15 @@ public final class TxnHost extends ShardRuntime<TxnShard, TxnOutcome> {
 
     /** Only within the term: after a reload the same producer epoch may be ending its next transaction, whose markers are not written yet. */
     private void settle(Txn txn, CoordinatorTerm decidedIn, CompletableFuture<Void> ended) {
-Event known = (shard, token, nowMs) -> {
-if (decidedIn.ended()) {
-return new TxnOutcome(List.of(), List.of(new TxnOutcome.Reply(token, TxnAnswer.refused(Errors.NOT_COORDINATOR))));
-}
-// The producer need not wait for this record's commit, because the response to its next request does.
-post(() -> later(() -> ended.complete(null)));
-return shard.onEnded(token, txn, nowMs);
-};
+        Event known = (shard, token, nowMs) -> {
+            if (decidedIn.ended()) {
+                return new TxnOutcome(
+                        List.of(), List.of(new TxnOutcome.Reply(token, TxnAnswer.refused(Errors.NOT_COORDINATOR))));
+            }
+            // The producer need not wait for this record's commit, because the response to its next request does.
+            post(() -> later(() -> ended.complete(null)));
+            return shard.onEnded(token, txn, nowMs);
+        };
         change(TxnAnswer.class, known).whenComplete((answer, failure) -> {
             Errors error = failure == null ? answer.error() : ShardUnavailable.errorOf(failure);
             if (error == Errors.NONE || error == Errors.INVALID_TXN_STATE || decidedIn.ended()) {

@@ -90,4 +90,34 @@ class PartitionLoopsTest {
         loops.close();
         assertThat(last).isCompleted();
     }
+
+    @Test
+    void aDelegatedTaskRunsOnTheOtherThreadAndKeepsItsPlace() throws Exception {
+        PartitionQueue queue = queue(DISK_A);
+        Thread caller = Thread.currentThread();
+        List<Runnable> delegated = new ArrayList<>();
+        List<Boolean> ranHere = new ArrayList<>();
+        Runnable task =
+                () -> ranHere.add(queue.inLoop() && Thread.currentThread().equals(caller));
+
+        queue.execute(task, delegated::add);
+        queue.execute(task, delegated::add);
+        assertThat(runs(queue(DISK_A))).isTrue();
+        assertThat(ranHere).isEmpty();
+        delegated.forEach(Runnable::run);
+
+        assertThat(runs(queue)).isTrue();
+        assertThat(ranHere).containsExactly(true, false);
+    }
+
+    @Test
+    void nothingIsDelegatedWithSeveralDirectories() {
+        PartitionQueue queue = queue(DISK_A);
+        queue(DISK_B);
+        CompletableFuture<Thread> ranOn = new CompletableFuture<>();
+
+        queue.execute(() -> ranOn.complete(Thread.currentThread()), Runnable::run);
+
+        assertThat(ranOn.join()).isNotSameAs(Thread.currentThread());
+    }
 }

@@ -6,8 +6,6 @@ import io.netty.channel.ChannelPromise;
 import io.netty.channel.FileRegion;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
-import java.nio.channels.Channels;
-import java.nio.channels.WritableByteChannel;
 import java.util.List;
 
 /**
@@ -33,15 +31,15 @@ public record Parts(List<Object> parts, int sizeInBytes) {
 
     /** Copies the frame into one buffer and releases the parts. */
     public ByteBuf gather(io.netty.buffer.ByteBufAllocator allocator) throws IOException {
-ByteBuf out = null;
-try {
-out = allocator.ioBuffer(sizeInBytes);
+        ByteBuf out = null;
+        try {
+            out = allocator.ioBuffer(sizeInBytes);
             for (Object part : parts) {
                 if (part instanceof ByteBuf bytes) {
                     out.writeBytes(bytes, bytes.readerIndex(), bytes.readableBytes());
                 } else {
                     SliceRegion region = (SliceRegion) part;
-region.copyTo(out, 0, (int) region.count());
+                    region.copyTo(out, 0, (int) region.count());
                 }
             }
             return out;

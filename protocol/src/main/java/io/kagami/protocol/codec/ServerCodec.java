@@ -1,6 +1,5 @@
 package io.kagami.protocol.codec;
 
-import java.util.List;
 import io.kagami.protocol.Api;
 import io.kagami.protocol.ApiTable;
 import io.kagami.protocol.Request;
@@ -11,6 +10,7 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import java.io.IOException;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;

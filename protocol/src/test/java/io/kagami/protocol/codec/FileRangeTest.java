@@ -1,6 +1,5 @@
 package io.kagami.protocol.codec;
 
-import java.io.EOFException;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -17,6 +16,7 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.io.DataInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -45,7 +45,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 class FileRangeTest {
     private static final int FILE_BYTES = 3_000_000;
-private static final int[][] SMALL_RANGES = {{100, 300}, {0, 0}, {7, 61}};
+    private static final int[][] SMALL_RANGES = {{100, 300}, {0, 0}, {7, 61}};
 
     @TempDir
     Path dir;
@@ -136,8 +136,7 @@ private static final int[][] SMALL_RANGES = {{100, 300}, {0, 0}, {7, 61}};
         file.truncate(1000);
         Parts parts =
                 PartWritable.encode(ByteBufAllocator.DEFAULT, new ResponseHeaderData(), (short) 1, body, (short) 12);
-        assertThatThrownBy(() -> parts.gather(ByteBufAllocator.DEFAULT))
-                .isInstanceOf(EOFException.class);
+        assertThatThrownBy(() -> parts.gather(ByteBufAllocator.DEFAULT)).isInstanceOf(EOFException.class);
         assertThat(leases).hasValue(0);
     }
 
@@ -148,7 +147,8 @@ private static final int[][] SMALL_RANGES = {{100, 300}, {0, 0}, {7, 61}};
         channel.writeOutbound(new Response(request((short) 12), response(true, SMALL_RANGES)));
 
         ByteBuf sent = channel.readOutbound();
-        ByteBuf expected = RoundTripTest.theirs(new ResponseHeaderData().setCorrelationId(7), (short) 1, response(false, SMALL_RANGES), (short) 12);
+        ByteBuf expected = RoundTripTest.theirs(
+                new ResponseHeaderData().setCorrelationId(7), (short) 1, response(false, SMALL_RANGES), (short) 12);
         assertThat(sent.nioBuffer()).isEqualTo(expected.nioBuffer());
         assertThat(leases).hasValue(0);
         sent.release();
@@ -202,10 +202,10 @@ private static final int[][] SMALL_RANGES = {{100, 300}, {0, 0}, {7, 61}};
 
     /** Three partitions: a large range, no records, a small range. */
     private FetchResponseData response(boolean ofFile) {
-return response(ofFile, new int[][] {{100, 2_500_000}, {0, 0}, {2_999_000, 1_000}, {7, 70_000}});
-}
+        return response(ofFile, new int[][] {{100, 2_500_000}, {0, 0}, {2_999_000, 1_000}, {7, 70_000}});
+    }
 
-private FetchResponseData response(boolean ofFile, int[][] ranges) {
+    private FetchResponseData response(boolean ofFile, int[][] ranges) {
         List<FetchResponseData.PartitionData> partitions = new ArrayList<>();
         for (int i = 0; i < ranges.length; i++) {
             partitions.add(new FetchResponseData.PartitionData()

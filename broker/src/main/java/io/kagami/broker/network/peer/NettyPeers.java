@@ -45,6 +45,8 @@ final class NettyPeers implements Peers, AutoCloseable {
     private final LongSupplier recoveryIndex;
     private final LazyEventLoops loops =
             new LazyEventLoops(Math.min(THREADS_MAX, Platform.current().processors()), "peer-client");
+    private final LazyEventLoops fetcherLoops =
+            new LazyEventLoops(Math.min(THREADS_MAX, Platform.current().processors()), "replica-fetcher");
     private final Map<Route, SharedConnection> shared = new ConcurrentHashMap<>();
 
     NettyPeers(
@@ -68,6 +70,15 @@ final class NettyPeers implements Peers, AutoCloseable {
 
     @Override
     public CompletableFuture<Connection> connect(int broker) {
+        return connect(broker, loops);
+    }
+
+    @Override
+    public CompletableFuture<Connection> connectFetcher(int broker) {
+        return connect(broker, fetcherLoops);
+    }
+
+    private CompletableFuture<Connection> connect(int broker, LazyEventLoops threads) {
         Brokers registered = brokers.get();
         if (!registered.isBroker(broker)) {
             return failed(broker, "it is not registered");
@@ -84,7 +95,7 @@ final class NettyPeers implements Peers, AutoCloseable {
         }
         Node node = new Node(broker, endpoint.get().host(), endpoint.get().port());
         try {
-            return NettyConnection.connect(options, node, loops.get())
+            return NettyConnection.connect(options, node, threads.get())
                     .thenCompose(
                             connection -> PeerHandshake.verify(connection, clusterId.get(), recoveryIndex.getAsLong()));
         } catch (RejectedExecutionException e) {
@@ -106,6 +117,7 @@ final class NettyPeers implements Peers, AutoCloseable {
     @Override
     public void close() {
         loops.close();
+        fetcherLoops.close();
         options.security().logOut();
     }
 

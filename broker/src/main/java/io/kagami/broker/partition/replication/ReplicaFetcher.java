@@ -21,8 +21,10 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.errors.KafkaStorageException;
@@ -55,6 +57,9 @@ final class ReplicaFetcher {
 
     /** A truncation waits for the metadata quorum, which the other partitions of the fetch must not do for long. */
     private static final long TRUNCATION_WAIT_MS = 200;
+
+    /** The connection's thread appends up to this much of a partition. More is left to the partition loops, which write in parallel. */
+    private static final int INLINE_BYTES_MAX = 1 << 20;
 
     /** A replica, and the leader epoch in which it follows this leader. */
     record Assignment(Replica replica, int leaderEpoch) {}
@@ -135,7 +140,7 @@ final class ReplicaFetcher {
         }
         if (connection == null) {
             busy = true;
-            context.peers().connect(leader).whenComplete(this::onConnected);
+            context.peers().connectFetcher(leader).whenComplete(this::onConnected);
             return;
         }
         resendChangedOffers();
@@ -315,7 +320,23 @@ final class ReplicaFetcher {
                 .setPartitionMaxBytes(slot.bytesMax());
     }
 
-    private synchronized void onResponse(Plan<PartitionId> plan, long sentNanos, Reply reply, Throwable failure) {
+    /** Appends outside the lock, which the replication loop needs. If the response has overtaken {@link #pump}, this is not the connection's thread. */
+    private void onResponse(Plan<PartitionId> plan, long sentNanos, Reply reply, Throwable failure) {
+        List<Runnable> inline = new ArrayList<>();
+        try {
+            dispatch(
+                    plan,
+                    sentNanos,
+                    reply,
+                    failure,
+                    Thread.holdsLock(this) ? Optional.empty() : Optional.of(inline::add));
+        } finally {
+            inline.forEach(Runnable::run);
+        }
+    }
+
+    private synchronized void dispatch(
+            Plan<PartitionId> plan, long sentNanos, Reply reply, Throwable failure, Optional<Executor> inline) {
         if (failure != null) {
             reconnect(Causes.of(failure).getMessage());
             return;
@@ -343,7 +364,7 @@ final class ReplicaFetcher {
                 PartitionId id = new PartitionId(topic.topicId(), data.partitionIndex());
                 Slot asked = session.asked(id, plan.number());
                 if (asked != null) {
-                    appends.add(apply(id, asked, data));
+                    appends.add(apply(id, asked, data, inline));
                 }
             }
         }
@@ -363,7 +384,7 @@ final class ReplicaFetcher {
         });
     }
 
-    private CompletableFuture<?> apply(PartitionId id, Slot asked, PartitionData data) {
+    private CompletableFuture<?> apply(PartitionId id, Slot asked, PartitionData data, Optional<Executor> inline) {
         Assignment assignment = assigned.get(id);
         Errors error = Errors.forCode(data.errorCode());
         if (context.servesConsumers()
@@ -388,9 +409,10 @@ final class ReplicaFetcher {
         if (response.truncates()) {
             leaveSession(id);
         }
-        CompletableFuture<?> applied = assignment
-                .replica()
-                .replicate(response)
+        CompletableFuture<?> applied = inline.filter(
+                        any -> !response.truncates() && records.remaining() <= INLINE_BYTES_MAX)
+                .map(thread -> assignment.replica().replicate(response, thread))
+                .orElseGet(() -> assignment.replica().replicate(response))
                 .handle((done, failure) -> {
                     onApplied(id, assignment, failure);
                     return null;

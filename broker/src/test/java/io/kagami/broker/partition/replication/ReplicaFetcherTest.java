@@ -95,7 +95,7 @@ class ReplicaFetcherTest {
             requests.add(new Request((FetchRequestData) arguments[0], new CompletableFuture<>()));
             return requests.getLast().reply();
         }));
-        Peers peers = stub(Peers.class, Map.of("connect", any -> CompletableFuture.completedFuture(connection)));
+        Peers peers = stub(Peers.class, Map.of("connectFetcher", any -> CompletableFuture.completedFuture(connection)));
         return new ReplicaFetcher(
                 1,
                 new FetcherContext(
