@@ -59,7 +59,7 @@ final class ReplicaFetcher {
     private static final long TRUNCATION_WAIT_MS = 200;
 
     /** The connection's thread appends up to this much of a partition. More is left to the partition loops, which write in parallel. */
-    private static final int INLINE_BYTES_MAX = 1 << 20;
+    private static final int INLINE_BYTES_MAX = 64 << 10;
 
     /** A replica, and the leader epoch in which it follows this leader. */
     record Assignment(Replica replica, int leaderEpoch) {}
