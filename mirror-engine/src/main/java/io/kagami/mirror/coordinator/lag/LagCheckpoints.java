@@ -59,6 +59,9 @@ public final class LagCheckpoints {
     private Map<String, Long> flushedSyncs = Map.of();
     private long polledAtMs;
 
+    /** Shorter while a rate is unknown. An automatic offset gap needs it, and its flush stalls a catch-up less the earlier it comes. */
+    private long intervalMs = POLL_MS;
+
     /** From then on, a checkpoint is flushed. It is 0 while the flushed samples are unknown, as after a load or a failed write. */
     private long flushDueAtMs;
 
@@ -99,7 +102,7 @@ public final class LagCheckpoints {
         if (lost) {
             request();
         } else if (!running
-                && memory.nowMs() - polledAtMs >= Math.max(POLL_MS, POLL_MS_PER_PARTITION * stored.size())) {
+                && memory.nowMs() - polledAtMs >= Math.max(intervalMs, POLL_MS_PER_PARTITION * stored.size())) {
             poll();
         }
         mirror.executor().after(TICK_MS, this::tick);
@@ -180,6 +183,7 @@ public final class LagCheckpoints {
     private void store(boolean forced, Runnable then) {
         dropReplaced();
         Map<MirrorPartition, LagSample> changed = memory.current();
+        intervalMs = changed.values().stream().anyMatch(this::awaitsRate) ? TICK_MS : POLL_MS;
         long previousMs = clock.idleAtMs();
         clock = clock.advance(changed.values());
         changed.replaceAll((id, sample) -> sample.share(clock));
@@ -197,6 +201,10 @@ public final class LagCheckpoints {
         } else {
             then.run();
         }
+    }
+
+    private boolean awaitsRate(LagSample sample) {
+        return sample.peakRate() < 0 && sample.measuredAtMs() >= 0 && memory.silentMs(sample) < POLL_MS;
     }
 
     private boolean needsFlush(MirrorPartition id, LagSample next) {
