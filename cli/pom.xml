@@ -63,12 +63,14 @@
             <configuration>
               <includeScope>runtime</includeScope>
               <excludeGroupIds>io.kagami</excludeGroupIds>
-              <includes>NOTICE,META-INF/*LICENSE*,META-INF/*NOTICE*,META-INF/license/*.txt</includes>
+              <includes>LICENSE,NOTICE,META-INF/*LICENSE*,META-INF/*NOTICE*,META-INF/license/*.txt</includes>
               <fileMappers><fileMapper implementation="org.codehaus.plexus.components.io.filemappers.FlattenFileMapper"/></fileMappers>
               <outputDirectory>${project.build.directory}/release/licenses</outputDirectory>
               <useSubDirectoryPerArtifact>true</useSubDirectoryPerArtifact>
               <stripVersion>true</stripVersion>
               <stripType>true</stripType>
+              <!-- the directories have no version, so they may still have the texts of another one -->
+              <overWriteReleases>true</overWriteReleases>
             </configuration>
           </execution>
         </executions>

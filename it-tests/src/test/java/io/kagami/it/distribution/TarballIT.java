@@ -14,6 +14,7 @@ import io.kagami.it.support.SourceKafka;
 import io.kagami.it.support.Sources;
 import io.kagami.protocol.BuildInfo;
 import io.kagami.protocol.JsonText;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +27,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -82,7 +85,7 @@ class TarballIT {
     }
 
     @Test
-    void everyJarIsInTheSbomAndHasItsLicenceText() throws IOException {
+    void everyJarIsInTheSbomAndInTheListOfLicences() throws IOException {
         Path installed = unpack();
         assertThat(installed.resolve("NOTICE")).content().contains("licenses/THIRD-PARTY.txt");
         assertThat(installed.resolve("LICENSE")).content().contains("Apache License");
@@ -100,27 +103,29 @@ class TarballIT {
                     + ".jar");
             if (!component.get("group").equals("io.kagami")) {
                 String coordinates = component.get("group") + ":" + name + ":" + component.get("version");
-                List<String> entries = listed.stream()
-                        .filter(line -> line.contains(coordinates))
-                        .toList();
-                assertThat(entries).as(coordinates).isNotEmpty();
-                if (!entries.get(0).contains("(Apache-2.0)")) {
-                    assertThat(licenceTexts(installed, name))
-                            .as("licence texts of %s", name)
-                            .isNotEmpty();
-                }
+                assertThat(listed).as(coordinates).anyMatch(line -> line.contains(coordinates));
             }
         }
         assertThat(installed.resolve("lib").toFile().list()).containsExactlyInAnyOrderElementsOf(jars);
     }
 
-    /** A directory serves every library whose name begins with its own, as {@code jline} does. */
-    private static List<Path> licenceTexts(Path installed, String library) throws IOException {
-        try (Stream<Path> files = Files.walk(installed.resolve("licenses"))) {
-            return files.filter(file -> file.endsWith("LICENSE.txt") || file.endsWith("LICENSE"))
-                    .filter(file ->
-                            library.startsWith(file.getParent().getFileName().toString()))
-                    .toList();
+    @Test
+    void itHasTheLicenceTextsOfItsJarsAndOfTheIndex() throws IOException {
+        Path installed = unpack();
+        Path licences = installed.resolve("licenses");
+        assertThat(licences.resolve("INDEX.txt")).exists();
+        assertThat(LicencesIT.index().values().stream().flatMap(List::stream))
+                .allSatisfy(text -> assertThat(licences.resolve(text)).isNotEmptyFile());
+        for (File file : installed.resolve("lib").toFile().listFiles()) {
+            Path texts = licences.resolve(file.getName().replaceAll("-\\d[^-]*|\\.jar$", ""));
+            try (ZipFile jar = new ZipFile(file)) {
+                for (ZipEntry entry : jar.stream().toList()) {
+                    if (entry.getName().matches(".*(LICEN[CS]E|NOTICE|COPYING)[^/]*")) {
+                        assertThat(texts.resolve(Path.of(entry.getName()).getFileName()))
+                                .hasBinaryContent(jar.getInputStream(entry).readAllBytes());
+                    }
+                }
+            }
         }
     }
 
