@@ -166,9 +166,10 @@ final class UnflushedDamage {
         return Optional.empty();
     }
 
+    /** Later bytes in the same sector show that it was written after this byte. */
     private boolean mayBeUnwritten(long position, long batchEnd) throws IOException {
-        return isZero(position, batchEnd)
-                || isZeroToSectorEnd(Math.max(part.position(), position - position % SECTOR_BYTES));
+        return isZero(position, Math.max(batchEnd, sectorEnd(position)))
+                || isZero(Math.max(part.position(), position - position % SECTOR_BYTES), sectorEnd(position));
     }
 
     private int crcDifference(long end) throws IOException {

@@ -2,6 +2,7 @@ package io.kagami.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.log.core.BatchHeader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -13,6 +14,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -72,6 +74,25 @@ class UnflushedDamageTest {
             log.crashAndStart();
             assertThat(log.view().endOffset()).isEqualTo(16);
             assertThat(log.view().damage()).containsExactly(DamagedRange.pending(offset, offset + 4));
+        }
+    }
+
+    /** A tombstone ends with the bytes 1 and 0, so one cleared bit makes its end look unwritten. */
+    @Test
+    void aClearedLastBitIsDamageIfItsSectorContinues() throws IOException {
+        try (RepairedLog log = filled("log")) {
+            crashWith(log, 0, bytes -> {
+                int crcEnd = BatchHeader.MAGIC_END + Integer.BYTES;
+                bytes[BATCH_BYTES - 2] = 1;
+                CRC32C original = new CRC32C();
+                original.update(bytes, crcEnd, BATCH_BYTES - crcEnd);
+                ByteBuffer.wrap(bytes).putInt(BatchHeader.MAGIC_END, (int) original.getValue());
+                bytes[BATCH_BYTES - 2] = 0;
+                return bytes;
+            });
+
+            assertThat(log.view().endOffset()).isEqualTo(16);
+            assertThat(log.view().damage()).containsExactly(DamagedRange.pending(0, 2));
         }
     }
 
