@@ -84,9 +84,16 @@ public final class SystemPlatform implements Platform {
     @Override
     public ExecutorService newPool(String name, int threads) {
         AtomicInteger started = new AtomicInteger();
-        ThreadFactory factory = task -> daemon(threads == 1 ? name : name + "-" + started.getAndIncrement(), task);
+        if (threads > 1) {
+            return new ElasticPool(threads, IDLE_SECONDS, task -> daemon(name + "-" + started.getAndIncrement(), task));
+        }
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
-                threads, threads, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), factory);
+                threads,
+                threads,
+                IDLE_SECONDS,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                task -> daemon(name, task));
         pool.allowCoreThreadTimeOut(true);
         return pool;
     }
