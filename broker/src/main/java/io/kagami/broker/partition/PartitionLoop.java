@@ -13,7 +13,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 
 /**
- * A thread that runs the {@link PartitionQueue}s of some partitions of one log directory.
+ * A thread that runs the {@link PartitionQueue}s of some partitions of one log directory. A replica fetcher can run one turn beside it.
  *
  * <p>Clients' tasks are rejected beyond {@link #CLIENT_TASKS_MAX}, so that the broker's own tasks always find room. Only a bug can reach
  * {@link #TASKS_MAX}. A task that throws may have left half-changed state, so the fatal handler is called.
@@ -25,8 +25,9 @@ final class PartitionLoop implements AutoCloseable {
     private static final long CLOSE_TASK_MS_MAX = 10_000;
     private static final long CLOSE_POLL_MS = 1_000;
     private static final long NOT_BUSY = Long.MIN_VALUE;
+    private static final int ENDED = -1;
 
-    /** Turns that are queued or running; at most one per partition. */
+    /** Turns that are queued or running, at most one per partition, or {@link #ENDED}. */
     private final AtomicInteger turns = new AtomicInteger();
 
     private final AtomicInteger admitted = new AtomicInteger();
@@ -75,25 +76,37 @@ final class PartitionLoop implements AutoCloseable {
     }
 
     void schedule(Runnable turn) {
-        turns.incrementAndGet();
-        thread.execute(() -> run(turn, busySinceNanos));
+        beginTurn();
+        runOnThread(turn);
     }
 
     /** Has the executor run the turn if it may, which saves waking this thread. */
     void delegate(Runnable turn, Executor other) {
-        turns.incrementAndGet();
-        if (closing) {
-            // The thread may have ended already, which the caller must learn now.
-            thread.execute(() -> run(turn, busySinceNanos));
-            return;
-        }
+        beginTurn();
         other.execute(() -> {
             if (mayDelegate.getAsBoolean() && delegatedSinceNanos.compareAndSet(NOT_BUSY, Platform.nanoTime())) {
                 run(turn, delegatedSinceNanos);
             } else {
-                thread.execute(() -> run(turn, busySinceNanos));
+                runOnThread(turn);
             }
         });
+    }
+
+    /** The thread accepts tasks until the turn has ended. */
+    private void beginTurn() {
+        if (turns.getAndUpdate(count -> count == ENDED ? ENDED : count + 1) == ENDED) {
+            throw new RejectedExecutionException(name + " is closed");
+        }
+    }
+
+    private void runOnThread(Runnable turn) {
+        thread.execute(() -> run(turn, busySinceNanos));
+    }
+
+    private void endIfDrained() {
+        if (closing && turns.compareAndSet(0, ENDED)) {
+            thread.shutdown();
+        }
     }
 
     int queued() {
@@ -117,9 +130,8 @@ final class PartitionLoop implements AutoCloseable {
             fatal.accept(name + " met a broken invariant", e);
         } finally {
             sinceNanos.set(NOT_BUSY);
-            if (turns.decrementAndGet() == 0 && closing) {
-                thread.shutdown();
-            }
+            turns.decrementAndGet();
+            endIfDrained();
         }
     }
 
@@ -127,9 +139,7 @@ final class PartitionLoop implements AutoCloseable {
     @Override
     public void close() {
         closing = true;
-        if (turns.get() == 0) {
-            thread.shutdown();
-        }
+        endIfDrained();
         while (!Tasks.awaitTermination(thread, CLOSE_POLL_MS)
                 && !Thread.currentThread().isInterrupted()) {
             if (busyMs() > CLOSE_TASK_MS_MAX) {

@@ -21,7 +21,7 @@ public final class PartitionLoops implements AutoCloseable {
     /** The least recently assigned loop comes first. Partitions without a log have the empty key. */
     private final Map<Optional<Path>, Deque<PartitionLoop>> byDirectory = new HashMap<>();
 
-    /** Otherwise no turn is delegated, because a hung disk would block a thread that serves the others too. */
+    /** With several directories, no turn is delegated: one hung disk would block a fetcher that serves all of them. */
     private volatile boolean hasOneDirectory;
 
     /**

@@ -21,10 +21,9 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
+import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.errors.KafkaStorageException;
@@ -58,7 +57,7 @@ final class ReplicaFetcher {
     /** A truncation waits for the metadata quorum, which the other partitions of the fetch must not do for long. */
     private static final long TRUNCATION_WAIT_MS = 200;
 
-    /** The connection's thread appends up to this much of a partition. More is left to the partition loops, which write in parallel. */
+    /** The connection's thread appends up to this much of a response. The rest is left to the partition loops, which write in parallel. */
     private static final int INLINE_BYTES_MAX = 64 << 10;
 
     /** A replica, and the leader epoch in which it follows this leader. */
@@ -66,6 +65,25 @@ final class ReplicaFetcher {
 
     /** What tells the leader which consumers a replica can serve. */
     private record Offer(long startOffset, long highWatermark) {}
+
+    /** The appends of one response that the connection's thread runs itself. */
+    private static final class InlineAppends {
+        private final List<Runnable> turns = new ArrayList<>();
+        private int bytesLeft;
+
+        InlineAppends(int bytesMax) {
+            bytesLeft = bytesMax;
+        }
+
+        CompletionStage<Void> replicate(Replica replica, LeaderResponse response) {
+            int bytes = response.records().remaining();
+            if (response.truncates() || bytes >= bytesLeft) {
+                return replica.replicate(response);
+            }
+            bytesLeft -= bytes;
+            return replica.replicate(response, turns::add);
+        }
+    }
 
     private final int leader;
     private final FetcherContext context;
@@ -322,21 +340,16 @@ final class ReplicaFetcher {
 
     /** Appends outside the lock, which the replication loop needs. If the response has overtaken {@link #pump}, this is not the connection's thread. */
     private void onResponse(Plan<PartitionId> plan, long sentNanos, Reply reply, Throwable failure) {
-        List<Runnable> inline = new ArrayList<>();
+        InlineAppends inline = new InlineAppends(Thread.holdsLock(this) ? 0 : INLINE_BYTES_MAX);
         try {
-            dispatch(
-                    plan,
-                    sentNanos,
-                    reply,
-                    failure,
-                    Thread.holdsLock(this) ? Optional.empty() : Optional.of(inline::add));
+            dispatch(plan, sentNanos, reply, failure, inline);
         } finally {
-            inline.forEach(Runnable::run);
+            inline.turns.forEach(Runnable::run);
         }
     }
 
     private synchronized void dispatch(
-            Plan<PartitionId> plan, long sentNanos, Reply reply, Throwable failure, Optional<Executor> inline) {
+            Plan<PartitionId> plan, long sentNanos, Reply reply, Throwable failure, InlineAppends inline) {
         if (failure != null) {
             reconnect(Causes.of(failure).getMessage());
             return;
@@ -384,7 +397,7 @@ final class ReplicaFetcher {
         });
     }
 
-    private CompletableFuture<?> apply(PartitionId id, Slot asked, PartitionData data, Optional<Executor> inline) {
+    private CompletableFuture<?> apply(PartitionId id, Slot asked, PartitionData data, InlineAppends inline) {
         Assignment assignment = assigned.get(id);
         Errors error = Errors.forCode(data.errorCode());
         if (context.servesConsumers()
@@ -409,10 +422,7 @@ final class ReplicaFetcher {
         if (response.truncates()) {
             leaveSession(id);
         }
-        CompletableFuture<?> applied = inline.filter(
-                        any -> !response.truncates() && records.remaining() <= INLINE_BYTES_MAX)
-                .map(thread -> assignment.replica().replicate(response, thread))
-                .orElseGet(() -> assignment.replica().replicate(response))
+        CompletableFuture<?> applied = inline.replicate(assignment.replica(), response)
                 .handle((done, failure) -> {
                     onApplied(id, assignment, failure);
                     return null;
