@@ -14,7 +14,7 @@ public final class ExtentBuffers {
     private long keepable;
     private int inUse;
 
-    /** The cache keeps up to twice the memory of the downloads in flight, and none while thrice as much is in use. */
+    /** The cache keeps up to twice the memory of the downloads in flight, and nothing while three times that memory is in use. */
     public ExtentBuffers(long downloadBytesMax) {
         keepable = 2 * downloadBytesMax / ObjectBuilder.EXTENT_BYTES;
         spareMax = 3 * downloadBytesMax / ObjectBuilder.EXTENT_BYTES;
