@@ -17,10 +17,10 @@ if [ -z "$classpath" ]; then
   echo "compiling the program (log: $log)" >&2
   # word splitting of the option variables is meant
   # shellcheck disable=SC2086
-  (cd "$root" && mvn -B ${MVN_OPTS:-} -pl it-tests -am test-compile dependency:build-classpath \
+  (cd "$root" && mvn -B ${MVN_OPTS:-} -Punlinted -pl it-tests -am test-compile dependency:build-classpath \
     -Dmdep.outputFile=target/program.classpath) >"$log" 2>&1 || {
     grep -E '^\[ERROR\]|^\[WARNING\].*java:' "$log" | head -n 15 >&2
     exit 1
   }
-  classpath=$target/test-classes:$(cat "$target/program.classpath")
+  classpath=$target/unlinted/test-classes:$(cat "$target/program.classpath")
 fi
