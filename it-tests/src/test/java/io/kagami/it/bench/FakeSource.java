@@ -1,17 +1,18 @@
 package io.kagami.it.bench;
 
 import java.io.Closeable;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.nio.channels.ServerSocketChannel;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
@@ -21,12 +22,15 @@ import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -42,10 +46,11 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
  * One broker of a cluster that only a mirror would ask: as many topics as wanted, each partition a number of batches of one record, and
  * the answers that a real broker would give to metadata, offsets and fetches, long polls and fetch sessions included. It costs next
  * to nothing, so that what is measured beside it is the mirror. A thread per connection; anybody may append.
+ * With {@link BareReplicas}, it also accepts producers.
  */
 final class FakeSource implements Closeable {
     private static final int NODE = 1;
-    private static final int REQUEST_MAX = 64 << 20;
+    private static final int KEPT_BATCH_BYTES_MAX = 32 << 10;
     private static final long EARLIEST = -2;
     private static final List<ApiKeys> SPOKEN = List.of(
             ApiKeys.API_VERSIONS,
@@ -53,13 +58,18 @@ final class FakeSource implements Closeable {
             ApiKeys.LIST_OFFSETS,
             ApiKeys.OFFSET_FOR_LEADER_EPOCH,
             ApiKeys.FETCH,
-            ApiKeys.DESCRIBE_CONFIGS);
+            ApiKeys.DESCRIBE_CONFIGS,
+            ApiKeys.INIT_PRODUCER_ID,
+            ApiKeys.PRODUCE);
 
     /** A topic: its id and how many records each of its partitions has. */
     static final class Topic {
         final String name;
         final Uuid id = Uuid.randomUuid();
         final int[] ends;
+
+        /** The small produced batches that nobody has fetched yet, by partition and offset. */
+        final Map<Map.Entry<Integer, Long>, ByteBuffer> produced = new ConcurrentHashMap<>();
 
         Topic(String name, int partitions) {
             this.name = name;
@@ -68,6 +78,7 @@ final class FakeSource implements Closeable {
     }
 
     private final ServerSocket server;
+    private final Optional<BareReplicas> replicas;
     private final String clusterId = Uuid.randomUuid().toString();
     private final Map<String, Topic> topics = new LinkedHashMap<>();
     private final Map<Uuid, Topic> byId = new ConcurrentHashMap<>();
@@ -76,7 +87,8 @@ final class FakeSource implements Closeable {
     private final Object growth = new Object();
     private volatile boolean closed;
 
-    private FakeSource(ServerSocket server, int recordBytes) {
+    private FakeSource(ServerSocket server, int recordBytes, Optional<BareReplicas> replicas) {
+        this.replicas = replicas;
         this.server = server;
         byte[] value = new byte[recordBytes];
         new Random(recordBytes).nextBytes(value);
@@ -87,7 +99,13 @@ final class FakeSource implements Closeable {
 
     /** Listens on a free port of 127.0.0.1; has no topics yet. */
     static FakeSource start(int recordBytes) throws IOException {
-        FakeSource source = new FakeSource(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()), recordBytes);
+        return start(recordBytes, Optional.empty());
+    }
+
+    static FakeSource start(int recordBytes, Optional<BareReplicas> replicas) throws IOException {
+        ServerSocketChannel server =
+                ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        FakeSource source = new FakeSource(server.socket(), recordBytes, replicas);
         Thread acceptor = new Thread(source::accept, "fake-source");
         acceptor.setDaemon(true);
         acceptor.start();
@@ -95,7 +113,11 @@ final class FakeSource implements Closeable {
     }
 
     String bootstrap() {
-        return "127.0.0.1:" + server.getLocalPort();
+        return "127.0.0.1:" + port();
+    }
+
+    int port() {
+        return server.getLocalPort();
     }
 
     void create(String name, int partitions) {
@@ -119,6 +141,9 @@ final class FakeSource implements Closeable {
         int end;
         synchronized (growth) {
             end = topic.ends[partition];
+        }
+        if (replicas.isPresent() && offset < end) {
+            return topic.produced.remove(Map.entry(partition, offset));
         }
         int count = (int) Math.min(Math.max(0, end - offset), Math.max(1, bytesMax / batch.length));
         ByteBuffer records = ByteBuffer.allocate(count * batch.length);
@@ -178,17 +203,9 @@ final class FakeSource implements Closeable {
         FakeFetches fetches = new FakeFetches(this);
         try (socket) {
             socket.setTcpNoDelay(true);
-            DataInputStream in = new DataInputStream(socket.getInputStream());
-            DataOutputStream out = new DataOutputStream(socket.getOutputStream());
+            FrameReader in = new FrameReader(socket.getChannel());
             while (!closed) {
-                int size = in.readInt();
-                if (size < 0 || size > REQUEST_MAX) {
-                    throw new IOException("a request of " + size + " bytes");
-                }
-                byte[] frame = new byte[size];
-                in.readFully(frame);
-                out.write(answer(ByteBuffer.wrap(frame), fetches));
-                out.flush();
+                socket.getOutputStream().write(answer(in.next(), fetches));
             }
         } catch (IOException gone) {
             // the mirror ended the connection, or we did
@@ -212,6 +229,8 @@ final class FakeSource implements Closeable {
                     case OFFSET_FOR_LEADER_EPOCH -> epochs((OffsetForLeaderEpochRequestData) request);
                     case FETCH -> fetches.answer((FetchRequestData) request);
                     case DESCRIBE_CONFIGS -> configs((DescribeConfigsRequestData) request);
+                    case INIT_PRODUCER_ID -> new InitProducerIdResponseData().setProducerId(1);
+                    case PRODUCE -> produce((ProduceRequestData) request, frame.rewind());
                     default -> throw new IOException(api + " is not spoken here");
                 };
         ResponseHeaderData responseHeader = new ResponseHeaderData().setCorrelationId(header.correlationId());
@@ -226,6 +245,42 @@ final class FakeSource implements Closeable {
         responseHeader.write(writable, cache, headerVersion);
         body.write(writable, cache, version);
         return out.array();
+    }
+
+    private ProduceResponseData produce(ProduceRequestData request, ByteBuffer frame) throws IOException {
+        replicas.orElseThrow(() -> new IOException("this source is read-only")).append(frame);
+        ProduceResponseData response = new ProduceResponseData();
+        for (var data : request.topicData()) {
+            Topic topic = find(data.name(), data.topicId());
+            var result = new ProduceResponseData.TopicProduceResponse()
+                    .setName(topic.name)
+                    .setTopicId(topic.id);
+            for (var partition : data.partitionData()) {
+                result.partitionResponses()
+                        .add(new ProduceResponseData.PartitionProduceResponse()
+                                .setIndex(partition.index())
+                                .setBaseOffset(commit(topic, partition.index(), (MemoryRecords) partition.records())));
+            }
+            response.responses().add(result);
+        }
+        return response;
+    }
+
+    private long commit(Topic topic, int partition, MemoryRecords records) {
+        synchronized (growth) {
+            long base = topic.ends[partition];
+            topic.ends[partition] += records.firstBatch().countOrNull();
+            if (records.sizeInBytes() <= KEPT_BATCH_BYTES_MAX) {
+                topic.produced.put(
+                        Map.entry(partition, base),
+                        ByteBuffer.allocate(records.sizeInBytes())
+                                .put(records.buffer())
+                                .putLong(0, base)
+                                .flip());
+            }
+            growth.notifyAll();
+            return base;
+        }
     }
 
     private static ApiVersionsResponseData versions() {

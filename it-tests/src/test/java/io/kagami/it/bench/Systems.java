@@ -21,7 +21,10 @@ final class Systems {
     /** No broker at all: one thread per replica writes as many bytes to a file as the others copy. */
     static final String WRITE = "write";
 
-    static final List<String> ALL = List.of(KAGAMI, BASELINE, MM2, MM2_DEFAULT, FOLLOWER, KAFKA, SENDFILE, WRITE);
+    /** Kafka's clients on {@link BareReplicas}. */
+    static final String BARE = "bare";
+
+    static final List<String> ALL = List.of(KAGAMI, BASELINE, MM2, MM2_DEFAULT, FOLLOWER, KAFKA, SENDFILE, WRITE, BARE);
 
     private Systems() {}
 }

@@ -1,5 +1,6 @@
 package io.kagami.it.bench;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
@@ -7,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
@@ -39,9 +41,10 @@ record WarmClusterRow(Load load) implements Row {
     private static final int TRANSACTION_RECORDS = 3;
     private static final int TRANSACTION_RECORD_BYTES = 100;
     private static final int DRAIN_SECONDS = 60;
+    private static final int RETENTION_CHECK_MS = 2_000;
     private static final String SEGMENT_BYTES = Integer.toString(32 << 20);
     private static final Map<String, String> BROKER = Map.of(
-            "log.retention.check.interval.ms", "2000",
+            "log.retention.check.interval.ms", Integer.toString(RETENTION_CHECK_MS),
             "transaction.state.log.num.partitions", "3",
             "transaction.state.log.replication.factor", "3",
             "transaction.state.log.min.isr", "2");
@@ -64,7 +67,9 @@ record WarmClusterRow(Load load) implements Row {
 
     @Override
     public List<String> systems() {
-        return List.of(Systems.KAGAMI, Systems.KAFKA);
+        return load == Load.TRANSACTIONS
+                ? List.of(Systems.KAGAMI, Systems.KAFKA)
+                : List.of(Systems.KAGAMI, Systems.KAFKA, Systems.BARE);
     }
 
     @Override
@@ -86,6 +91,9 @@ record WarmClusterRow(Load load) implements Row {
     public void prepare(String system, Lab lab) throws Exception {
         lab.quiet();
         Trio cluster = cluster(system, lab);
+        if (system.equals(Systems.BARE)) {
+            return;
+        }
         cluster.create(new NewTopic(BULK_TOPIC, Pair.PARTITIONS, (short) Trio.NODES)
                 .configs(Map.of(
                         "segment.bytes",
@@ -109,7 +117,24 @@ record WarmClusterRow(Load load) implements Row {
     }
 
     private static Trio cluster(String system, Lab lab) throws Exception {
-        return lab.keep(system, Trio.class, () -> Trio.start(system, lab, Lab.KAFKA_HEAP, BROKER));
+        return lab.keep(
+                system,
+                Trio.class,
+                () -> system.equals(Systems.BARE) ? bare(lab) : Trio.start(system, lab, Lab.KAFKA_HEAP, BROKER));
+    }
+
+    /** It runs in this JVM, so its CPU includes that of the clients. */
+    private static Trio bare(Lab lab) throws IOException {
+        BareReplicas replicas =
+                new BareReplicas(lab.dir(Systems.BARE), Integer.parseInt(SEGMENT_BYTES), RETENTION_CHECK_MS);
+        FakeSource broker = FakeSource.start(0, Optional.of(replicas));
+        broker.create(BULK_TOPIC, Pair.PARTITIONS);
+        broker.create(SMALL_TOPIC, SMALL_PARTITIONS);
+        return new Trio(List.of(broker.port()), List.of(ProcessHandle.current().pid()), () -> {
+            try (replicas) {
+                broker.close();
+            }
+        });
     }
 
     private Map<String, Double> turn(Trio cluster, int rate, Options options) throws Exception {
@@ -119,8 +144,10 @@ record WarmClusterRow(Load load) implements Row {
                     case LATENCY -> latency(cluster, rate, options.turnSeconds());
                     case TRANSACTIONS -> transactions(cluster, options.turnSeconds());
                 };
-        figures.put("peak RSS MiB", cluster.sum(ProcessUse::peakMiB));
-        figures.put(Trio.SMALLEST_ISR, (double) cluster.smallestIsr(load == Load.BULK ? BULK_TOPIC : SMALL_TOPIC));
+        if (cluster.pids().size() == Trio.NODES) {
+            figures.put("peak RSS MiB", cluster.sum(ProcessUse::peakMiB));
+            figures.put(Trio.SMALLEST_ISR, (double) cluster.smallestIsr(load == Load.BULK ? BULK_TOPIC : SMALL_TOPIC));
+        }
         return figures;
     }
 
