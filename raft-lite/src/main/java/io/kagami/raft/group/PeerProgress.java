@@ -12,6 +12,10 @@ import java.util.function.LongSupplier;
 public final class PeerProgress {
     private static final long SAVE_PERIOD_MS = 200;
     private static final long FLUSH_PERIOD_MS = 5000;
+
+    /** A burst of changes often starts a copy, which a flush stalls less the earlier it comes. */
+    private static final long QUIET_MS = 500;
+
     private static final int NODES_MAX = 64;
 
     private final RaftStore store;
@@ -55,7 +59,8 @@ public final class PeerProgress {
 
     void saveIfDue() {
         long now = clockMs.getAsLong();
-        boolean flush = (changed || unflushed) && now >= flushAtMs;
+        boolean quiet = !changed && now >= saveAtMs + QUIET_MS;
+        boolean flush = (changed || unflushed) && (quiet || now >= flushAtMs);
         if (flush || (changed && now >= saveAtMs)) {
             store.savePeers(List.copyOf(seen.values()), flush);
             changed = false;

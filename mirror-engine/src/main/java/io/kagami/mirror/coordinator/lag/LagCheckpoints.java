@@ -59,8 +59,10 @@ public final class LagCheckpoints {
     private Map<String, Long> flushedSyncs = Map.of();
     private long polledAtMs;
 
-    /** Shorter while a rate is unknown. An automatic offset gap needs it, and its flush stalls a catch-up less the earlier it comes. */
-    private long intervalMs = POLL_MS;
+    private boolean awaitsRate;
+
+    /** Until then, the leaders of a new topic may not have measured it. */
+    private long startingUntilMs;
 
     /** From then on, a checkpoint is flushed. It is 0 while the flushed samples are unknown, as after a load or a failed write. */
     private long flushDueAtMs;
@@ -86,7 +88,7 @@ public final class LagCheckpoints {
 
     public void begin(LagStore.Checkpoint loaded) {
         memory.load(loaded);
-        dropReplaced();
+        followTopics();
         stored.putAll(loaded.samples());
         unflushed = loaded.provisional() && !stored.isEmpty();
         storedClock = loaded.clock();
@@ -99,13 +101,19 @@ public final class LagCheckpoints {
     private void tick() {
         boolean lost = reachable && !source.isReachable();
         reachable = source.isReachable();
+        followTopics();
         if (lost) {
             request();
         } else if (!running
-                && memory.nowMs() - polledAtMs >= Math.max(intervalMs, POLL_MS_PER_PARTITION * stored.size())) {
+                && memory.nowMs() - polledAtMs >= Math.max(intervalMs(), POLL_MS_PER_PARTITION * stored.size())) {
             poll();
         }
         mirror.executor().after(TICK_MS, this::tick);
+    }
+
+    /** Each tick polls while a rate is unknown. An automatic offset gap needs it, and its flush stalls a catch-up less the earlier it comes. */
+    private long intervalMs() {
+        return awaitsRate || memory.nowMs() < startingUntilMs ? 0 : POLL_MS;
     }
 
     /** Stores and flushes all that the leaders know now. The stage also completes after a failure, which the next poll retries. */
@@ -170,8 +178,11 @@ public final class LagCheckpoints {
     }
 
     /** A topic that was deleted and mirrored again has the same ID, but no stored sample. */
-    private void dropReplaced() {
+    private void followTopics() {
         for (TopicDelta delta : deltas.get()) {
+            if (delta.before() == null) {
+                startingUntilMs = memory.nowMs() + POLL_MS;
+            }
             if (delta.before() != null
                     && (delta.after() == null
                             || delta.after().desiredIndex() != delta.before().desiredIndex())) {
@@ -181,9 +192,9 @@ public final class LagCheckpoints {
     }
 
     private void store(boolean forced, Runnable then) {
-        dropReplaced();
+        followTopics();
         Map<MirrorPartition, LagSample> changed = memory.current();
-        intervalMs = changed.values().stream().anyMatch(this::awaitsRate) ? TICK_MS : POLL_MS;
+        awaitsRate = changed.values().stream().anyMatch(this::awaitsRate);
         long previousMs = clock.idleAtMs();
         clock = clock.advance(changed.values());
         changed.replaceAll((id, sample) -> sample.share(clock));
