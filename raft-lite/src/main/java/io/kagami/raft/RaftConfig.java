@@ -44,7 +44,7 @@ public record RaftConfig(
      * @param queuedProposalsMax proposals that may wait; more are refused as overload
      * @param batchBytesMax proposals are gathered into one write and one fsync up to about this size
      * @param snapshotEntries a snapshot is taken at every multiple of this index
-     * @param snapshotBytes applied bytes after which a snapshot is taken earlier
+     * @param snapshotBytes applied bytes after which a snapshot is taken earlier; a small state gets one sooner
      * @param chunkBytes size of a snapshot chunk, and of the entries in one message unless a single entry is larger
      */
     public record Limits(

@@ -20,6 +20,8 @@ import org.slf4j.LoggerFactory;
  */
 final class MachineAdapter implements StateMachine {
     private static final Logger LOG = LoggerFactory.getLogger(MachineAdapter.class);
+    private static final long LOG_BYTES_MIN = 1 << 20;
+    private static final int LOG_TO_STATE_RATIO = 8;
 
     private final Applier applier;
     private final StoreAdapter store;
@@ -28,6 +30,7 @@ final class MachineAdapter implements StateMachine {
     private final FailureLatch latch;
     private final KeepAlive keepAlive;
     private long bytesSinceSnapshot;
+    private long stateBytes;
 
     MachineAdapter(
             Applier applier,
@@ -52,8 +55,10 @@ final class MachineAdapter implements StateMachine {
         }
     }
 
+    /** The entries since the last snapshot stay on the heap, so a small state gets a short log. */
     boolean snapshotDue() {
-        return bytesSinceSnapshot >= limits.snapshotBytes();
+        return bytesSinceSnapshot
+                >= Math.min(limits.snapshotBytes(), Math.max(LOG_BYTES_MIN, LOG_TO_STATE_RATIO * stateBytes));
     }
 
     @Override
@@ -71,6 +76,7 @@ final class MachineAdapter implements StateMachine {
                 store.saveSnapshot(snapshot);
                 snapshot.chunks(limits.chunkBytes()).forEach(chunks);
                 bytesSinceSnapshot = 0;
+                stateBytes = snapshot.state().length;
                 LOG.atInfo()
                         .addKeyValue("index", commitIndex)
                         .addKeyValue("bytes", snapshot.state().length)
@@ -93,6 +99,7 @@ final class MachineAdapter implements StateMachine {
             store.installSnapshot(snapshot);
             keepAlive.whileBusy(() -> applier.restore(snapshot));
             bytesSinceSnapshot = 0;
+            stateBytes = snapshot.state().length;
         });
     }
 

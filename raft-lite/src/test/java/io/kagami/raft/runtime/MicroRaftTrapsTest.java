@@ -175,6 +175,20 @@ class MicroRaftTrapsTest {
     }
 
     @Test
+    void aSmallStateIsSnapshottedLongBeforeTheLimits() {
+        cluster.limits = RaftConfig.Limits.DEFAULT;
+        Host leader = cluster.found(3);
+        List<Integer> snapshots = new ArrayList<>();
+        cluster.hosts.forEach(host -> host.machine.onSnapshot = () -> snapshots.add(host.id));
+        commit(leader, 10, 100_000);
+        cluster.run(100);
+        assertThat(snapshots).isEmpty();
+        commit(leader, 2, 100_000);
+        cluster.run(100);
+        assertThat(snapshots).hasSize(3).doesNotHaveDuplicates();
+    }
+
+    @Test
     void aVoterWithTheLongerLogAndOneWithTheHigherTermElectALeader() {
         Host old = cluster.found(3);
         cluster.run(1000);
