@@ -20,8 +20,13 @@ public final class CheckedBatches {
 
     /** Passes on the batches of one chunk, and returns the offset of the next chunk. Each call advances or fails. */
     public static long readChunk(LogView view, long offset, long endOffset, Consumer<BatchView> reader) {
+        return readChunk(view, offset, endOffset, CHUNK_BYTES, reader);
+    }
+
+    public static long readChunk(
+            LogView view, long offset, long endOffset, int chunkBytes, Consumer<BatchView> reader) {
         try {
-            return new LogReader(view, Check.ALL, CHUNK_BYTES).scan(offset, endOffset, batches -> {
+            return new LogReader(view, Check.ALL, chunkBytes).scan(offset, endOffset, batches -> {
                 RecordBatches.of(batches).forEach(reader);
                 return false;
             });

@@ -8,6 +8,8 @@ import java.util.function.Supplier;
 
 /** Reads a shard's log from start to end, a bounded chunk at a time. */
 public final class ShardLoad {
+    /** The other partitions of the loop wait for a step, which is slow in a JVM that has just started. */
+    private static final int STEP_BYTES = 32 << 10;
 
     /** Takes what is read, in the order of the log. */
     public interface Reader {
@@ -54,6 +56,7 @@ public final class ShardLoad {
                 log.get(),
                 offset,
                 endOffset,
+                STEP_BYTES,
                 batch -> batch.forEach(
                         CheckedBatches.INFLATED_BYTES_MAX,
                         batch.control() ? marker -> end(batch, marker) : record -> replay(record, batch)));
