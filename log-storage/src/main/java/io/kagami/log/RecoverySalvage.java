@@ -70,8 +70,14 @@ record RecoverySalvage(Disk disk, Path root, LogName name, UUID topicId, Consume
             return false;
         }
         try {
-            disk.rename(file, file.resolveSibling(range.replaceFirst("-$1-$2")));
+            Path renamed = file.resolveSibling(range.replaceFirst("-$1-$2"));
+            disk.rename(file, renamed);
             disk.forceDirectory(file.getParent());
+            LOG.atWarn()
+                    .addKeyValue("file", file)
+                    .addKeyValue("renamedTo", renamed)
+                    .log(
+                            "The saved bytes are not needed, because other replicas have flushed all but the lag checkpoints among them");
             return true;
         } catch (IOException e) {
             LOG.atWarn().addKeyValue("file", file).setCause(e).log("A needless salvage file cannot be renamed");
