@@ -120,7 +120,7 @@ public enum StatusCode {
             Remedy.STORE_OFFSET_GAP),
 
     // Offset gaps
-    OFFSET_GAP_FORECAST("{offsets} offsets would be skipped, at most {largest} in one partition;"
+    OFFSET_GAP_FORECAST("{offsets} offsets per topic would be skipped, at most {largest} in one partition;"
             + " a later push writes a marker for each, which takes about {seconds} s and {megabytes} MB on the target"),
     OFFSET_GAP_ESTIMATED(
             "the offset gap is an estimate, not a bound; a consumer whose stored offset is above it can skip or reread records"),
@@ -133,6 +133,8 @@ public enum StatusCode {
             Remedy.GIVE_OFFSET_GAP),
     OFFSET_GAP_RATE_ASSUMED(
             "the source's rate was never measured for these partitions, so their offset gap assumes the mirror's highest: {names}"),
+    OFFSET_GAP_WIDENED(
+            "no running node has measured the source's end for these partitions, so their offset gap grows by 90 seconds of the peak rate: {names}"),
     OFFSET_GAP_TOO_LARGE(
             "the offset gap of these partitions would exceed {limit} offsets, or the largest offset: {names}",
             Remedy.GIVE_OFFSET_GAP),
@@ -368,7 +370,7 @@ public enum StatusCode {
             "group offsets may be out of date: they were not synced by the current coordinator since the topic was started"),
     OFFSETS_GO_BACK(
             "the groups of these topics go back to offsets whose output is mirrored, unless you add --latest-offsets: {names}"),
-    PARTITIONS_NOT_COVERED("groups may skip work whose output is missing from these partitions: {partitions}"),
+    PARTITIONS_NOT_COVERED("groups may skip work, because these partitions may lack their output: {partitions}"),
     GROUPS_NOT_COVERED("these groups may skip work, because their output is not known to be mirrored: {groups}"),
     OFFSETS_NOT_CLAMPED("group offsets may be out of range: {reason}"),
 

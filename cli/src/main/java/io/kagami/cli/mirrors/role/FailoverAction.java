@@ -51,7 +51,7 @@ public final class FailoverAction extends StopAction {
             paramLabel = "N",
             converter = OffsetGapConverter.class,
             description =
-                    "Skip N offsets above the source's end, for consumers that store their own, such as Flink. Also 'auto' or 'none'.")
+                    "Skip at least N offsets above the source's end, for consumers that store their own, such as Flink. Also 'auto' or 'none'.")
     private Long offsetGap;
 
     /** Whether the mirror's configs choose the cut; null until a preview has told. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.log.PartitionLog;
 import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.disk.PageCache;
 import io.kagami.sim.runtime.Probe;
@@ -149,6 +150,8 @@ class ProvisionalLagTest {
             world.source.stopAll();
             world.crash(true);
             world.run(10_000);
+            assertThat(world.operator.stopWithGap("t1", 5L, Permit.DRY_RUN).notices())
+                    .anyMatch(warning -> warning.is(StatusCode.OFFSET_GAP_WIDENED));
             ok(world.operator.stopWithGap("t1", 5L, Permit.FORCE));
 
             assertThat(world.log("t1", 0).end()).isGreaterThanOrEqualTo(end + 5);

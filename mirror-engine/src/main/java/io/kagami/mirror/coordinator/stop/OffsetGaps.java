@@ -64,6 +64,7 @@ public final class OffsetGaps {
         Map<String, List<Planned>> plans = new TreeMap<>();
         List<String> withoutEnd = new ArrayList<>();
         List<String> withoutRate = new ArrayList<>();
+        List<String> widened = new ArrayList<>();
         List<String> tooLarge = new ArrayList<>();
         for (LocalTopic topic : topics) {
             for (MirrorPartition id : mirror.partitionsOf(topic)) {
@@ -84,10 +85,11 @@ public final class OffsetGaps {
                                 lags.peakRateMax(sample.peakRate() < 0 ? highestRate : sample.peakRate()),
                                 sample.measuredAtMs() < 0 ? sourceSilentMs : lags.silentMs(sample))
                         : new OffsetGap(knownEnd, size, false);
-                if (reportedEnd < 0) {
+                String name = id.topic() + "-" + id.partition();
+                if (reportedEnd < 0 && lags.lostOffsetsMax(sample) > 0) {
+                    widened.add(name);
                     gap = gap.widenedBy(lags.lostOffsetsMax(sample));
                 }
-                String name = id.topic() + "-" + id.partition();
                 if (gap.estimated() && sample.peakRate() < 0) {
                     withoutRate.add(name);
                 }
@@ -108,6 +110,7 @@ public final class OffsetGaps {
         }
         List<Notice> warnings = new ArrayList<>(TopicResults.naming(StatusCode.OFFSET_GAP_END_UNKNOWN, withoutEnd));
         warnings.addAll(TopicResults.naming(StatusCode.OFFSET_GAP_RATE_ASSUMED, withoutRate));
+        warnings.addAll(TopicResults.naming(StatusCode.OFFSET_GAP_WIDENED, widened));
         if (size == OffsetGap.AUTO && !topics.isEmpty()) {
             warnings.add(StatusCode.OFFSET_GAP_ESTIMATED.of());
         }
