@@ -359,14 +359,25 @@ public final class MirrorMessages {
      * @param texts JSON, version 1, one object each
      * @param nextOffset where to go on; -1 at the end
      * @param states one for each text; empty for receipts, and from a release without acknowledgements
+     * @param mayBeStale on the first page, whether the node could not confirm with the quorum that its view is current
      */
     public record ReadMirrorLedgerResponse(
             short errorCode,
             @Nullable String errorMessage,
             List<String> texts,
             long nextOffset,
-            @Tag(0) List<LedgerEntryState> states)
+            @Tag(0) List<LedgerEntryState> states,
+            @Tag(1) boolean mayBeStale)
             implements ResponseBody {
+        public ReadMirrorLedgerResponse(
+                short errorCode,
+                String errorMessage,
+                List<String> texts,
+                long nextOffset,
+                List<LedgerEntryState> states) {
+            this(errorCode, errorMessage, texts, nextOffset, states, false);
+        }
+
         public ReadMirrorLedgerResponse(short errorCode, String errorMessage, List<String> texts, long nextOffset) {
             this(errorCode, errorMessage, texts, nextOffset, List.of());
         }

@@ -78,7 +78,7 @@ public final class LedgerCommand implements Callable<Integer> {
         Predicate<String> wanted = wanted();
         List<Map<String, Object>> entries = new ArrayList<>();
         try (Wire wire = connection.connect(clusters)) {
-            new Ledger(wire).entries(mirror, wanted, entries::add);
+            new Ledger(wire, screen::printError).entries(mirror, wanted, entries::add);
             if (entries.isEmpty() && mirror != null) {
                 ReceiptAction.requireKnown(wire, mirror);
             }

@@ -62,7 +62,7 @@ public final class ReceiptAction extends MirrorAction {
     }
 
     private int receipt(Wire wire, Predicate<String> shown) {
-        Map<String, Map<String, Object>> last = ReceiptSummary.latest(wire, mirror, shown);
+        Map<String, Map<String, Object>> last = ReceiptSummary.latest(screen, wire, mirror, shown);
         if (json) {
             printJson(List.copyOf(last.values()));
         } else if (last.isEmpty()) {

@@ -104,9 +104,11 @@ public final class ReceiptSummary {
     }
 
     /** Reads the last receipt of each selected topic. */
-    public static Map<String, Map<String, Object>> latest(Wire wire, String mirror, Predicate<String> topics) {
+    public static Map<String, Map<String, Object>> latest(
+            Screen screen, Wire wire, String mirror, Predicate<String> topics) {
         Map<String, Map<String, Object>> last = new TreeMap<>();
-        new Ledger(wire).receipts(mirror, topics, receipt -> last.put(String.valueOf(receipt.get("topic")), receipt));
+        new Ledger(wire, screen::printError)
+                .receipts(mirror, topics, receipt -> last.put(String.valueOf(receipt.get("topic")), receipt));
         return last;
     }
 

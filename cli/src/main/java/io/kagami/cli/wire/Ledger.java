@@ -27,8 +27,15 @@ public final class Ledger {
     public static final String ACKNOWLEDGED = "acknowledgedAtMs";
 
     private final Wire wire;
+    private final Consumer<String> warnings;
 
+    /** For callers that do not report the ledger's content. */
     public Ledger(Wire wire) {
+        this(wire, warning -> {});
+    }
+
+    public Ledger(Wire wire, Consumer<String> warnings) {
+        this.warnings = warnings;
         this.wire = wire;
     }
 
@@ -91,6 +98,10 @@ public final class Ledger {
                     new ReadMirrorLedgerRequest(receipts, mirror, List.of(), from),
                     ReadMirrorLedgerResponse.class);
             wire.check(answer.errorCode(), answer.errorMessage(), "Cannot read the ledger");
+            if (answer.mayBeStale()) {
+                warnings.accept(
+                        "Warning: the node cannot reach the metadata quorum, so later receipts and ledger entries may be missing. Repeat the command on another node.");
+            }
             for (int i = 0; i < answer.texts().size(); i++) {
                 Map<String, Object> record =
                         new LinkedHashMap<>(parse(answer.texts().get(i)));

@@ -1,6 +1,7 @@
 package io.kagami.broker.mirror.api;
 
 import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.CurrentImage;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.mirror.core.IncidentEntries;
 import io.kagami.broker.mirror.core.LedgerIds;
@@ -14,9 +15,11 @@ import io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.acl.AclResource;
+import io.kagami.protocol.platform.Platform;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
@@ -32,11 +35,16 @@ import org.slf4j.LoggerFactory;
 public final class LedgerHandler {
     private static final Logger LOG = LoggerFactory.getLogger(LedgerHandler.class);
 
+    /** Covers a controller election. Without a quorum, the ledger must stay readable. */
+    private static final long BARRIER_MS = 5_000;
+
     private final Cluster cluster;
+    private final CurrentImage currentImage;
     private final LedgerStore ledger;
 
     public LedgerHandler(Cluster cluster, LedgerStore ledger) {
         this.cluster = cluster;
+        this.currentImage = new CurrentImage(cluster);
         this.ledger = ledger;
     }
 
@@ -45,6 +53,30 @@ public final class LedgerHandler {
             throw new Refused(
                     Errors.INVALID_REQUEST.code(), "The offset must not be negative: " + request.fromOffset());
         }
+        if (request.fromOffset() > 0) {
+            return readPage(request, access);
+        }
+        return catchUp().thenCompose(current -> readPage(request, access)
+                .thenApply(page -> new ReadMirrorLedgerResponse(
+                        page.errorCode(),
+                        page.errorMessage(),
+                        page.texts(),
+                        page.nextOffset(),
+                        page.states(),
+                        !current)));
+    }
+
+    /** A node that was paused or isolated can still take itself for the ledger's leader. Completes with whether its metadata is current. */
+    private CompletionStage<Boolean> catchUp() {
+        CompletableFuture<Boolean> current =
+                currentImage.get().handle((image, failure) -> failure == null).toCompletableFuture();
+        if (!current.isDone()) {
+            Platform.current().schedule(() -> current.complete(false), BARRIER_MS);
+        }
+        return current;
+    }
+
+    private CompletionStage<ReadMirrorLedgerResponse> readPage(ReadMirrorLedgerRequest request, Access access) {
         Set<String> topics = new HashSet<>(request.topics());
         if (!request.receipts() && request.fromOffset() >= IncidentEntries.FIRST_OFFSET) {
             boolean backedUp = cluster.image().bucket().isActive();

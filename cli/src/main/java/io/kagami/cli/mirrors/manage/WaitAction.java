@@ -94,7 +94,7 @@ public final class WaitAction extends MirrorAction {
         if (change != Change.STOP || !stop.hasFigures()) {
             return outcome.outcome(this, mirror, change);
         }
-        return stop.answer(screen, topics -> lookUp(wire -> ReceiptSummary.latest(wire, mirror, topics)))
+        return stop.answer(screen, topics -> lookUp(wire -> ReceiptSummary.latest(screen, wire, mirror, topics)))
                 .next(suggest(stop.nextSubcommand(), List.of(mirror), ""));
     }
 }

@@ -71,7 +71,8 @@ abstract class StopAction extends OperationAction {
         if (!result.hasFigures()) {
             return super.outcome(response);
         }
-        Answer answer = result.answer(screen, topics -> lookUp(wire -> ReceiptSummary.latest(wire, mirror, topics)));
+        Answer answer =
+                result.answer(screen, topics -> lookUp(wire -> ReceiptSummary.latest(screen, wire, mirror, topics)));
         return result.hasTimedOut()
                 ? answer.next("Once that is fixed", repetition())
                 : answer.next(suggest(result.nextSubcommand(), List.of(mirror), ""));
