@@ -142,7 +142,7 @@ class LayeringTest {
     /** Implements a port to the machine, or belongs to a part that the simulation does not run. */
     private static final String OUTSIDE_THE_SIMULATION = String.join(
             "|",
-            "io.kagami.protocol.platform.SystemPlatform",
+            "io.kagami.protocol.platform.(SystemPlatform|ElasticPool)",
             "io.kagami.log.disk.DiskThreads",
             "io.kagami.raft.runtime.RaftLoop",
             "io.kagami.cli..*",
