@@ -210,7 +210,7 @@ class GroupOffsetsTest {
             assertThat(stop("t0", Permit.DRY_RUN)).contains("billing (t0-0 at 21");
             commitOnDestination("billing", 22);
             assertThat(stop("t0")).contains("billing (t0-0 at 22", "busy", "deleted");
-            assertThat(receipt("t0").offsetsAgeMs()).matches(ageMs -> restart ? ageMs == -1 : ageMs >= 4 * ROUND_MS);
+            assertThat(receipt("t0").offsetsAgeMs()).isGreaterThanOrEqualTo(4 * ROUND_MS);
             assertThat(receipt("t0").differenceCodes())
                     .extracting(Receipt.Difference::code)
                     .doesNotContain(StatusCode.OFFSETS_OUTDATED.name(), StatusCode.OFFSETS_NOT_SYNCED.name());

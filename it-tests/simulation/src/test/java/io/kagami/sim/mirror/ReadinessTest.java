@@ -304,23 +304,41 @@ class ReadinessTest {
     }
 
     @Test
-    void aNewCoordinatorWithoutASourceNamesThoseGroupsAndClaimsNoOffsetAge() {
+    void aNewCoordinatorWithoutASourceNamesThoseGroupsAndTheStoredOffsetAge() {
         simulate(1, 3, Map.of("mirror.state.topic.num.partitions", "1"), world -> {
             world.source.versionsMax.put(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 1);
             List<Notice> groups = List.of(addShareGroup(world).get(0), StatusCode.DEAD_LETTER_QUEUES.of("workers"));
             world.source.groups.configs.put("workers", Map.of("errors.deadletterqueue.topic.name", "failed"));
             mirror(world, "t0");
             world.source.stopAll();
+            long lostAtMs = world.world.scheduler().nowMs();
             world.failOver("__mirror_state", 0);
             world.run(5_000);
+            long silentMs = world.world.scheduler().nowMs() - lostAtMs;
 
             assertThat(groupWarnings(world)).containsAll(groups);
-            assertThat(world.operator.check("all").offsetsAgeMs()).isEqualTo(-1);
+            assertThat(world.operator.check("all").offsetsAgeMs()).isBetween(silentMs, silentMs + 40_000);
             assertThat(ok(world.operator.stop("t0")).topics().get(0).errorMessage())
                     .contains(
-                            ReceiptText.offsetsAge(-1),
+                            ReceiptText.offsetsAge(
+                                    world.operator.receipts().get(0).offsetsAgeMs()),
                             groups.get(0).text(),
                             groups.get(1).text());
+            assertThat(world.operator.receipts().get(0).offsetsAgeMs()).isBetween(silentMs, silentMs + 40_000);
+        });
+    }
+
+    @Test
+    void aRestartBeforeTheFirstCheckpointClaimsNoOffsetAge() {
+        simulate(1, 1, Map.of(), world -> {
+            world.source.create("t0", 1).partitions.forEach(world.source::produce);
+            world.startMirror();
+            world.awaitEqual();
+            world.source.stopAll();
+            world.crash(false);
+            world.run(5_000);
+            assertThat(world.operator.check("all").offsetsAgeMs()).isEqualTo(-1);
+            ok(world.operator.stop("t0"));
             assertThat(world.operator.receipts().get(0).offsetsAgeMs()).isEqualTo(-1);
         });
     }
