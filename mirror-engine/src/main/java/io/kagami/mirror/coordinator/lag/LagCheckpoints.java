@@ -101,7 +101,10 @@ public final class LagCheckpoints {
     private void tick() {
         boolean lost = reachable && !source.isReachable();
         reachable = source.isReachable();
-        followTopics();
+        if (!running) {
+            // A write in progress would restore the samples of a replaced topic.
+            followTopics();
+        }
         if (lost) {
             request();
         } else if (!running
@@ -111,7 +114,7 @@ public final class LagCheckpoints {
         mirror.executor().after(TICK_MS, this::tick);
     }
 
-    /** Each tick polls while a rate is unknown. An automatic offset gap needs it, and its flush stalls a catch-up less the earlier it comes. */
+    /** Polls on every tick until all rates are known. An automatic offset gap needs them, and a later flush would stall a catch-up for longer. */
     private long intervalMs() {
         return awaitsRate || memory.nowMs() < startingUntilMs ? 0 : POLL_MS;
     }
