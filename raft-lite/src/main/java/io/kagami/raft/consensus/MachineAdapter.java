@@ -87,6 +87,8 @@ final class MachineAdapter implements StateMachine {
 
     @Override
     public void installSnapshot(long commitIndex, List<Object> chunks) {
+        List<ByteBuffer> parts = chunks.stream().map(ByteBuffer.class::cast).toList();
+        stateBytes = parts.stream().mapToLong(ByteBuffer::remaining).sum();
         if (commitIndex <= applier.index()) {
             // MicroRaft repeats the stored snapshot when it starts.
             return;
@@ -94,12 +96,10 @@ final class MachineAdapter implements StateMachine {
         latch.run(() -> {
             SnapshotEntry entry = log.get().snapshotEntry();
             Membership membership = Models.membership(entry.getGroupMembersView());
-            List<ByteBuffer> parts = chunks.stream().map(ByteBuffer.class::cast).toList();
             Snapshot snapshot = Snapshot.ofChunks(commitIndex, entry.getTerm(), membership, parts);
             store.installSnapshot(snapshot);
             keepAlive.whileBusy(() -> applier.restore(snapshot));
             bytesSinceSnapshot = 0;
-            stateBytes = snapshot.state().length;
         });
     }
 

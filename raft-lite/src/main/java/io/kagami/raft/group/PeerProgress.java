@@ -13,7 +13,7 @@ public final class PeerProgress {
     private static final long SAVE_PERIOD_MS = 200;
     private static final long FLUSH_PERIOD_MS = 5000;
 
-    /** A burst of changes often starts a copy, which a flush stalls less the earlier it comes. */
+    /** Progress is flushed once it has been unchanged for this long. Changes often start a copy, which a later flush would stall. */
     private static final long QUIET_MS = 500;
 
     private static final int NODES_MAX = 64;
