@@ -107,13 +107,13 @@ record WarmClusterRow(Load load) implements Row {
 
     @Override
     public Map<String, Double> warmUp(String system, int run, Lab lab) throws Exception {
-        return turn(cluster(system, lab), WARM_UP_RATE, lab.options());
+        return turn(system, WARM_UP_RATE, lab);
     }
 
     @Override
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
         Machine.settle();
-        return turn(cluster(system, lab), RATE, lab.options());
+        return turn(system, RATE, lab);
     }
 
     private static Trio cluster(String system, Lab lab) throws Exception {
@@ -137,14 +137,16 @@ record WarmClusterRow(Load load) implements Row {
         });
     }
 
-    private Map<String, Double> turn(Trio cluster, int rate, Options options) throws Exception {
+    private Map<String, Double> turn(String system, int rate, Lab lab) throws Exception {
+        Trio cluster = cluster(system, lab);
+        Options options = lab.options();
         Map<String, Double> figures =
                 switch (load) {
                     case BULK -> bulk(cluster, options);
                     case LATENCY -> latency(cluster, rate, options.turnSeconds());
                     case TRANSACTIONS -> transactions(cluster, options.turnSeconds());
                 };
-        if (cluster.pids().size() == Trio.NODES) {
+        if (!system.equals(Systems.BARE)) {
             figures.put("peak RSS MiB", cluster.sum(ProcessUse::peakMiB));
             figures.put(Trio.SMALLEST_ISR, (double) cluster.smallestIsr(load == Load.BULK ? BULK_TOPIC : SMALL_TOPIC));
         }
