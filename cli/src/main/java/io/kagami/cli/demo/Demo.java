@@ -247,6 +247,7 @@ public final class Demo implements AutoCloseable {
             report = new Verification(
                             wire,
                             VerifyScope.all(MIRROR),
+                            steps::print,
                             progress -> steps.show(List.of(Numbers.bytes(progress.bytes()) + " compared")))
                     .run();
         }

@@ -124,6 +124,7 @@ final class RoundTrip {
         VerifyReport report = new Verification(
                         kagami,
                         VerifyScope.all(mirror),
+                        steps::print,
                         progress -> steps.show(List.of(Numbers.bytes(progress.bytes()) + " compared")))
                 .run();
         if (!report.isEqual()) {

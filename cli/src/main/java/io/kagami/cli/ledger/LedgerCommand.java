@@ -78,15 +78,16 @@ public final class LedgerCommand implements Callable<Integer> {
         Predicate<String> wanted = wanted();
         List<Map<String, Object>> entries = new ArrayList<>();
         try (Wire wire = connection.connect(clusters)) {
-            new Ledger(wire, screen::printError).entries(mirror, wanted, entries::add);
+            Ledger ledger = new Ledger(wire, screen::printError);
+            ledger.entries(mirror, wanted, entries::add);
             if (entries.isEmpty() && mirror != null) {
-                ReceiptAction.requireKnown(wire, mirror);
+                ReceiptAction.requireKnown(wire, ledger, mirror);
             }
             if (screen.live() && !json && !verbose) {
-                Answer answer = acknowledge ? acknowledgement(new Ledger(wire), entries) : listing(entries);
+                Answer answer = acknowledge ? acknowledgement(ledger, entries) : listing(entries);
                 answer.lines(0).forEach(screen.out()::println);
             } else if (acknowledge) {
-                acknowledge(new Ledger(wire), entries);
+                acknowledge(ledger, entries);
             } else {
                 print(entries);
             }

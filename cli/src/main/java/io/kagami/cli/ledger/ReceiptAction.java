@@ -66,7 +66,7 @@ public final class ReceiptAction extends MirrorAction {
         if (json) {
             printJson(List.copyOf(last.values()));
         } else if (last.isEmpty()) {
-            requireKnown(wire, mirror);
+            requireKnown(wire, new Ledger(wire, screen::printError), mirror);
             screen.err()
                     .println("No failover report: no " + (selection.isAll() ? "" : "selected ") + "topic of mirror "
                             + mirror + " has been stopped.");
@@ -160,13 +160,13 @@ public final class ReceiptAction extends MirrorAction {
     }
 
     /** A mirror that was deleted is known by what the ledger has of it. */
-    static void requireKnown(Wire wire, String mirror) {
+    static void requireKnown(Wire wire, Ledger ledger, String mirror) {
         boolean[] known = {exists(wire, mirror)};
         if (!known[0]) {
-            new Ledger(wire).receipts(mirror, topic -> true, receipt -> known[0] = true);
+            ledger.receipts(mirror, topic -> true, receipt -> known[0] = true);
         }
         if (!known[0]) {
-            new Ledger(wire).entries(mirror, topic -> true, entry -> known[0] = true);
+            ledger.entries(mirror, topic -> true, entry -> known[0] = true);
         }
         if (!known[0]) {
             throw new Refused("There is no mirror " + mirror

@@ -62,7 +62,7 @@ public final class SalvageAction extends MirrorAction {
         try (Wire wire = connect(REQUEST_TIME)) {
             saveAll(wire);
             // The ledger also has the files of interrupted commands and of failed pushes.
-            new Ledger(wire).entries(mirror, saved::containsKey, entry -> {
+            new Ledger(wire, screen::printError).entries(mirror, saved::containsKey, entry -> {
                 TopicResult result = results.get(String.valueOf(entry.get("topic")));
                 files.add(
                         entry,

@@ -57,6 +57,7 @@ public final class Verification {
 
     private final Wire wire;
     private final VerifyScope scope;
+    private final Consumer<String> warnings;
     private final Consumer<Progress> onProgress;
     private final long startNanos = Platform.nanoTime();
     private final Deque<PartitionProgress> ready = new ArrayDeque<>();
@@ -85,9 +86,10 @@ public final class Verification {
 
     private record Outcome(PartitionProgress partition, int requestedBytes, VerifyMirrorRecordsResponse response) {}
 
-    public Verification(Wire wire, VerifyScope scope, Consumer<Progress> onProgress) {
+    public Verification(Wire wire, VerifyScope scope, Consumer<String> warnings, Consumer<Progress> onProgress) {
         this.wire = wire;
         this.scope = scope;
+        this.warnings = warnings;
         this.onProgress = onProgress;
         this.chunkBytes = scope.bytesPerSecond() == 0
                 ? CHUNK_BYTES_MAX
@@ -150,7 +152,7 @@ public final class Verification {
     /** Leaves out the entries of earlier topics with the same names. */
     private List<MirrorFinding> readLedger() {
         LedgerFindings ledger = new LedgerFindings();
-        new Ledger(wire)
+        new Ledger(wire, warnings)
                 .entries(
                         scope.mirror(),
                         topic -> topic.isEmpty() || metadata.topics().containsKey(topic),

@@ -28,11 +28,7 @@ public final class Ledger {
 
     private final Wire wire;
     private final Consumer<String> warnings;
-
-    /** For callers that do not report the ledger's content. */
-    public Ledger(Wire wire) {
-        this(wire, warning -> {});
-    }
+    private boolean warned;
 
     public Ledger(Wire wire, Consumer<String> warnings) {
         this.warnings = warnings;
@@ -98,7 +94,8 @@ public final class Ledger {
                     new ReadMirrorLedgerRequest(receipts, mirror, List.of(), from),
                     ReadMirrorLedgerResponse.class);
             wire.check(answer.errorCode(), answer.errorMessage(), "Cannot read the ledger");
-            if (answer.mayBeStale()) {
+            if (answer.mayBeStale() && !warned) {
+                warned = true;
                 warnings.accept(
                         "Warning: the node cannot reach the metadata quorum, so later receipts and ledger entries may be missing. Repeat the command on another node.");
             }

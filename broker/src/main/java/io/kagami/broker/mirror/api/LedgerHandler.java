@@ -15,7 +15,7 @@ import io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.acl.AclResource;
-import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -70,10 +70,7 @@ public final class LedgerHandler {
     private CompletionStage<Boolean> catchUp() {
         CompletableFuture<Boolean> current =
                 currentImage.get().handle((image, failure) -> failure == null).toCompletableFuture();
-        if (!current.isDone()) {
-            Platform.current().schedule(() -> current.complete(false), BARRIER_MS);
-        }
-        return current;
+        return Tasks.completeOnTimeout(current, false, BARRIER_MS);
     }
 
     private CompletionStage<ReadMirrorLedgerResponse> readPage(ReadMirrorLedgerRequest request, Access access) {

@@ -130,6 +130,10 @@ public final class VerifyAction extends MirrorAction {
             report = new Verification(
                             wire,
                             scope,
+                            warning -> {
+                                panel.erase();
+                                screen.printError(warning);
+                            },
                             progress -> panel.draw(List.of(Bar.of(progress.fraction(), BAR_WIDTH, screen.unicode())
                                     + "  " + Numbers.bytes(progress.bytes()) + "  "
                                     + Numbers.rate(1000.0 * progress.bytes() / Math.max(1, progress.elapsedMs())))))

@@ -1,0 +1,89 @@
+package io.kagami.sim.mirror;
+
+import static io.kagami.sim.mirror.Operator.ok;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
+import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
+import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.sim.world.Node;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.function.BiConsumer;
+import org.junit.jupiter.api.Test;
+
+/** A node that missed a failover must not pass off its own state as current. */
+class StaleNodeTest {
+    private static void afterAMissedFailover(String ledTopic, BiConsumer<MirrorWorld, Node> scenario) {
+        MirrorWorld.simulate(2, 3, Map.of("mirror.state.topic.num.partitions", "1"), world -> {
+            world.source.create("t0", 3).partitions.forEach(world.source::produce);
+            world.startMirror();
+            world.awaitEqual();
+            Node former = world.leader(ledTopic, 0);
+            former.process().pause();
+            world.run(20_000);
+            world.operator.via(world.leader(ledTopic, 0), () -> ok(world.operator.stop("t0")));
+            world.operator.via(former, () -> scenario.accept(world, former));
+        });
+    }
+
+    private static ReadMirrorLedgerResponse receipts(MirrorWorld world) {
+        return world.operator.send(
+                PrivateApi.READ_MIRROR_LEDGER,
+                new ReadMirrorLedgerRequest(true, "m", List.of(), 0),
+                ReadMirrorLedgerResponse.class);
+    }
+
+    private static <T> T sendAndResume(MirrorWorld world, Node paused, Callable<T> request) {
+        var response = world.operator.async(request);
+        world.run(500);
+        paused.process().resume();
+        world.await("the response", 30_000, response::isDone);
+        return response.join();
+    }
+
+    @Test
+    void aResumedCoordinatorDescribesTheFailover() {
+        afterAMissedFailover(OwnTopics.MIRROR_STATE, (world, former) -> assertThat(
+                        sendAndResume(world, former, world.operator::describe)
+                                .topics()
+                                .get(0)
+                                .partitions())
+                .extracting(MirrorPartitionDescription::state)
+                .containsOnly("STOPPED"));
+    }
+
+    @Test
+    void aResumedCoordinatorChecksNoStoppedTopic() {
+        afterAMissedFailover(OwnTopics.MIRROR_STATE, (world, former) -> assertThat(
+                        sendAndResume(world, former, () -> world.operator.check("t0"))
+                                .partitions())
+                .isZero());
+    }
+
+    @Test
+    void aResumedLedgerLeaderHasTheReceipt() {
+        afterAMissedFailover(OwnTopics.MIRROR_LEDGER, (world, former) -> {
+            var response = sendAndResume(world, former, () -> receipts(world));
+            assertThat(response.texts()).hasSize(1);
+            assertThat(response.mayBeStale()).isFalse();
+        });
+    }
+
+    @Test
+    void aNodeWithoutAQuorumRespondsAndSaysSo() {
+        afterAMissedFailover(OwnTopics.MIRROR_LEDGER, (world, former) -> {
+            world.world.nodes().stream()
+                    .filter(node -> node.id() != former.id())
+                    .forEach(node -> world.kill(node, false));
+            former.process().resume();
+            assertThat(receipts(world).mayBeStale()).isTrue();
+            var result = world.operator.cli("mirrors", "receipt", "m", "--json");
+            assertThat(result.exitCode()).isZero();
+            assertThat(result.err()).isNotEmpty();
+        });
+    }
+}
