@@ -15,6 +15,9 @@ import java.util.Map;
  * table, the JSON and the targets. Started by {@code it-tests/bench}.
  */
 public final class Bench {
+    private static final int WARM_COMPILER_PERCENT = 15;
+    private static final int WARM_UP_FACTOR_MAX = 5;
+
     private Bench() {}
 
     /** Exit code 0 when all was measured, 1 when a run failed, 2 when the command line is wrong. */
@@ -108,13 +111,22 @@ public final class Bench {
         Map<String, Double> seconds = new HashMap<>();
         List<String> cold = new ArrayList<>(systems);
         while (!cold.isEmpty()) {
-            for (String system : cold) {
+            for (String system : List.copyOf(cold)) {
                 long began = System.nanoTime();
-                Progress.say(row.name() + ", " + system + ", warm-up: " + Report.brief(row.warmUp(system, run, lab)));
-                seconds.merge(system, Wait.secondsSince(began), Double::sum);
+                Map<String, Double> figures = row.warmUp(system, run, lab);
+                Progress.say(row.name() + ", " + system + ", warm-up: " + Report.brief(figures));
+                double total = seconds.merge(system, Wait.secondsSince(began), Double::sum);
+                if (isWarm(total, figures, lab.options().warmUpSeconds())) {
+                    cold.remove(system);
+                }
             }
-            cold.removeIf(system -> seconds.get(system) >= lab.options().warmUpSeconds());
         }
+    }
+
+    /** On slow cores, three Kafka brokers compile for minutes, so a system whose last turn still did so gets more time. */
+    static boolean isWarm(double seconds, Map<String, Double> lastTurn, int warmUpSeconds) {
+        boolean compiling = lastTurn.getOrDefault(ProcessUse.COMPILER_CPU, 0.0) > WARM_COMPILER_PERCENT;
+        return seconds >= (compiling ? WARM_UP_FACTOR_MAX : 1.0) * warmUpSeconds;
     }
 
     private static void write(Options options, Results results) throws IOException {

@@ -277,4 +277,14 @@ class BenchTest {
         assertThat(Results.open(file).spread("row", "a", "x").orElseThrow().median())
                 .isCloseTo(2, within(1e-9));
     }
+
+    @Test
+    void aSystemThatStillCompilesWarmsUpLonger() {
+        Map<String, Double> compiling = Map.of(ProcessUse.COMPILER_CPU, 60.0);
+        Map<String, Double> compiled = Map.of(ProcessUse.COMPILER_CPU, 5.0);
+        assertThat(Bench.isWarm(59, compiled, 60)).isFalse();
+        assertThat(Bench.isWarm(60, compiled, 60)).isTrue();
+        assertThat(Bench.isWarm(299, compiling, 60)).isFalse();
+        assertThat(Bench.isWarm(300, compiling, 60)).isTrue();
+    }
 }
