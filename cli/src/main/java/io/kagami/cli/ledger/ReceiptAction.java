@@ -62,11 +62,12 @@ public final class ReceiptAction extends MirrorAction {
     }
 
     private int receipt(Wire wire, Predicate<String> shown) {
-        Map<String, Map<String, Object>> last = ReceiptSummary.latest(screen, wire, mirror, shown);
+        Ledger ledger = new Ledger(wire, screen::printError);
+        Map<String, Map<String, Object>> last = ReceiptSummary.latest(ledger, mirror, shown);
         if (json) {
             printJson(List.copyOf(last.values()));
         } else if (last.isEmpty()) {
-            requireKnown(wire, new Ledger(wire, screen::printError), mirror);
+            requireKnown(wire, ledger, mirror);
             screen.err()
                     .println("No failover report: no " + (selection.isAll() ? "" : "selected ") + "topic of mirror "
                             + mirror + " has been stopped.");

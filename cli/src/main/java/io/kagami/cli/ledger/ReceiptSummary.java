@@ -11,7 +11,6 @@ import io.kagami.cli.view.OffsetFacts;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Ledger;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.FailoverLoss;
 import java.util.ArrayList;
@@ -104,11 +103,9 @@ public final class ReceiptSummary {
     }
 
     /** Reads the last receipt of each selected topic. */
-    public static Map<String, Map<String, Object>> latest(
-            Screen screen, Wire wire, String mirror, Predicate<String> topics) {
+    public static Map<String, Map<String, Object>> latest(Ledger ledger, String mirror, Predicate<String> topics) {
         Map<String, Map<String, Object>> last = new TreeMap<>();
-        new Ledger(wire, screen::printError)
-                .receipts(mirror, topics, receipt -> last.put(String.valueOf(receipt.get("topic")), receipt));
+        ledger.receipts(mirror, topics, receipt -> last.put(String.valueOf(receipt.get("topic")), receipt));
         return last;
     }
 

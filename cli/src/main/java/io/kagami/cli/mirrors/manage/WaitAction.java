@@ -11,6 +11,7 @@ import io.kagami.cli.mirrors.action.OperationWait;
 import io.kagami.cli.mirrors.role.StopResult;
 import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Screen;
+import io.kagami.cli.wire.Ledger;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsResponse;
@@ -94,7 +95,10 @@ public final class WaitAction extends MirrorAction {
         if (change != Change.STOP || !stop.hasFigures()) {
             return outcome.outcome(this, mirror, change);
         }
-        return stop.answer(screen, topics -> lookUp(wire -> ReceiptSummary.latest(screen, wire, mirror, topics)))
+        return stop.answer(
+                        screen,
+                        topics -> lookUp(
+                                wire -> ReceiptSummary.latest(new Ledger(wire, screen::printError), mirror, topics)))
                 .next(suggest(stop.nextSubcommand(), List.of(mirror), ""));
     }
 }

@@ -8,6 +8,7 @@ import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.world.Node;
 import java.util.List;
 import java.util.Map;
@@ -58,10 +59,12 @@ class StaleNodeTest {
 
     @Test
     void aResumedCoordinatorChecksNoStoppedTopic() {
-        afterAMissedFailover(OwnTopics.MIRROR_STATE, (world, former) -> assertThat(
-                        sendAndResume(world, former, () -> world.operator.check("t0"))
-                                .partitions())
-                .isZero());
+        afterAMissedFailover(OwnTopics.MIRROR_STATE, (world, former) -> {
+            var response = sendAndResume(world, former, () -> world.operator.check("t0"));
+            assertThat(response.errorCode()).isZero();
+            assertThat(response.partitions()).isZero();
+            assertThat(response.findings()).anyMatch(finding -> finding.notice().is(StatusCode.NO_ACTIVE_TOPIC));
+        });
     }
 
     @Test
@@ -84,6 +87,8 @@ class StaleNodeTest {
             var result = world.operator.cli("mirrors", "receipt", "m", "--json");
             assertThat(result.exitCode()).isZero();
             assertThat(result.err()).isNotEmpty();
+            assertThat(world.operator.cli("mirrors", "receipt", "unknown").err())
+                    .containsOnlyOnce(result.err());
         });
     }
 }
