@@ -9,7 +9,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A client fetches one partition that was offloaded to a directory. Kafka uses the LocalTieredStorage of its tests. */
+/**
+ * A client fetches one partition that was offloaded to a directory. Kafka uses the LocalTieredStorage of its tests.
+ * The second pass counts, so the files are in the page cache.
+ */
 record BucketFileRow() implements Row {
     static final String NAME = "bucket-read-file";
 

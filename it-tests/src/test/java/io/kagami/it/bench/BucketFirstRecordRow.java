@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.NewTopic;
 
-/** The time from {@code kagami bucket recover} until the new node returns the oldest record, and again with ten times the data. */
+/**
+ * The time from {@code kagami bucket recover} until the new node returns the oldest record, and again with ten times the data.
+ * Each time is the median of three recoveries from a {@code file:} store.
+ */
 record BucketFirstRecordRow() implements Row {
     static final String NAME = "bucket-first-record";
     static final String RATIO = "tenfold data against single";

@@ -14,7 +14,10 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.errors.KafkaStorageException;
 
-/** The latency of a paced producer while the bucket hangs. Phases with 100 readers of offloaded records alternate with phases without. */
+/**
+ * The latency of a paced producer while the bucket hangs. Phases with 100 readers of offloaded records alternate with phases without.
+ * A phase measures the p99 from sending a record until it is readable, and the medians of both kinds are compared.
+ */
 record BucketHungRow() implements Row {
     static final String NAME = "bucket-hung";
     static final String RATIO = "p99 against no readers";

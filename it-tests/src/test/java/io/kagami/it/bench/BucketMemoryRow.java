@@ -15,7 +15,10 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
-/** The peak RSS of three nodes that catch up with six partitions and offload them, and then serve a replay: at a tenth of the data, and at all of it. */
+/**
+ * The peak RSS of three nodes that catch up with six partitions and offload them, and then serve a replay: at a tenth of the data, and at all of it.
+ * The source is simulated, and the nodes store a point every three seconds.
+ */
 record BucketMemoryRow() implements Row {
     static final String NAME = "bucket-memory";
     static final String AT_A_TENTH = "peak RSS of a node at a tenth MiB";

@@ -9,7 +9,10 @@ import java.util.Map;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 
-/** Two standbys mirror the load of {@link ClusterSteadyRow} at the same time, one with a bucket and one without. */
+/**
+ * Two standbys mirror the load of {@link ClusterSteadyRow} at the same time, one with a bucket and one without.
+ * Their CPU time is compared during two backup rounds. The load saturates two cores.
+ */
 record BucketSteadyRow(Duration warmUp, Duration window) implements Row {
     static final String NAME = "bucket-steady";
     static final String RATIO = "CPU against no bucket";

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * @param partitions only rows with these; empty = any
  * @param systems only these are measured; empty = all
  * @param runs of the rows that targets are about; all others run once
- * @param warmUpSeconds each system that stays up first works for this long without being measured
+ * @param warmUpSeconds each system that stays up first works for at least this long without being measured
  * @param turnSeconds of each load on a warm cluster
  * @param boxSeconds a copy by MirrorMaker 2 is measured for at most this long after its first byte
  * @param linkSeconds the backlog of a link row takes this long at the full rate
@@ -68,7 +68,7 @@ record Options(
               --partitions LIST   only rows with so many partitions (1, 6, 200)         [any]
               --systems LIST      only these systems, such as kagami,follower,write     [all]
               --runs N            runs of each row that a target is about               [5]
-              --warm-up SECONDS   unmeasured work of each system that stays up, or 0    [60]
+              --warm-up SECONDS   minimum warm-up of each system that stays up, or 0    [60]
               --turn SECONDS      length of each turn on a warm cluster                 [10]
               --box SECONDS       MirrorMaker 2 is measured for at most this long       [60]
               --link SECONDS      backlog of a link row, as time at the full rate       [12]
