@@ -682,4 +682,25 @@ class LayeringTest {
                             + " thread"));
         }
     }
+
+    /**
+     * A class that reads batches from a view must itself tell deleted records from evicted ones. Client requests send slices without a copy, or read
+     * single batches. A repair reads the epoch of one local batch.
+     */
+    @Test
+    void noBulkReaderOpensAViewItself() {
+        Stream<String> readers = MAIN.stream()
+                .filter(c -> !isView(c))
+                .flatMap(c -> c.getCodeUnitAccessesFromSelf().stream())
+                .filter(access ->
+                        isView(access.getTargetOwner()) && access.getName().matches("read([A-Z].*)?|batchAtOrAfter"))
+                .map(access -> access.getOriginOwner().getName().replaceAll(".*[.]|[$].*", ""));
+
+        assertThat(readers)
+                .containsOnly("LogReader", "FetchReader", "FollowerReader", "ShareReader", "TimeLookup", "LogRepair");
+    }
+
+    private static boolean isView(JavaClass c) {
+        return c.isAssignableTo("io.kagami.log.LogView");
+    }
 }

@@ -33,7 +33,7 @@ public final class CertificateAuthority {
 
     private final Path dir;
     private final String name;
-    private final KeyPair keys = newKeys();
+    private final KeyPair keys = RsaKeys.next();
     private final AtomicLong serial = new AtomicLong();
     private final KeyMaterial root;
 
@@ -67,16 +67,16 @@ public final class CertificateAuthority {
     }
 
     public KeyMaterial issue(String commonName, String... hosts) throws IOException, GeneralSecurityException {
-        return leaf(commonName, newKeys(), VALIDITY, hosts);
+        return leaf(commonName, RsaKeys.next(), VALIDITY, hosts);
     }
 
     public KeyMaterial issue(String commonName, Duration remaining, String... hosts)
             throws IOException, GeneralSecurityException {
-        return leaf(commonName, newKeys(), remaining, hosts);
+        return leaf(commonName, RsaKeys.next(), remaining, hosts);
     }
 
     public KeyMaterial issueExpired(String commonName, String... hosts) throws IOException, GeneralSecurityException {
-        return leaf(commonName, newKeys(), Duration.ofDays(-1), hosts);
+        return leaf(commonName, RsaKeys.next(), Duration.ofDays(-1), hosts);
     }
 
     public KeyMaterial crossSign(CertificateAuthority other, Duration remaining)
@@ -97,7 +97,7 @@ public final class CertificateAuthority {
 
     /** The certificate names its host as the common name, and is not valid for clients. */
     public KeyMaterial issueForServersOnly(String host) throws IOException, GeneralSecurityException {
-        KeyPair subject = newKeys();
+        KeyPair subject = RsaKeys.next();
         return sign(
                 builder(host, subject, VALIDITY)
                         .addExtension(
@@ -139,11 +139,5 @@ public final class CertificateAuthority {
         } catch (OperatorCreationException e) {
             throw new GeneralSecurityException("Cannot sign a certificate", e);
         }
-    }
-
-    static KeyPair newKeys() throws GeneralSecurityException {
-        KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
-        generator.initialize(2048);
-        return generator.generateKeyPair();
     }
 }

@@ -28,7 +28,7 @@ public final class TokenServer implements AutoCloseable {
 
     private record SigningKey(int id, KeyPair pair) {}
 
-    private volatile SigningKey key = new SigningKey(1, CertificateAuthority.newKeys());
+    private volatile SigningKey key = new SigningKey(1, RsaKeys.next());
     private volatile int shortLifetimeSeconds = 10;
     private volatile boolean jwksAvailable = true;
     private final AtomicInteger jwksRequests = new AtomicInteger();
@@ -71,7 +71,7 @@ public final class TokenServer implements AutoCloseable {
 
     /** Signs later tokens with a new key under a new key ID, and withdraws the previous key from the JWKS. */
     public void rotateKey() throws GeneralSecurityException {
-        key = new SigningKey(key.id() + 1, CertificateAuthority.newKeys());
+        key = new SigningKey(key.id() + 1, RsaKeys.next());
     }
 
     public void setJwksAvailable(boolean available) {
