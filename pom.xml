@@ -108,6 +108,8 @@
     <jdk.jvm></jdk.jvm>
     <!-- test JVMs are too short-lived to repay the optimizing compiler -->
     <test.jvm>-XX:TieredStopAtLevel=1</test.jvm>
+    <!-- Huge pages save CPU time, as in .mvn/jvm.config. Only Linux knows the option, and a JVM warns if the kernel has disabled them. -->
+    <pages.jvm>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off</pages.jvm>
     <!-- tracks every buffer, but does not record a stack trace for each read and write -->
     <leak.detection>-Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.acquireAndReleaseOnly=true</leak.detection>
     <!-- a module adds its own test flags here -->
@@ -243,7 +245,7 @@
           <configuration>
             <!-- seeds are fixed, so jqwik needs no database of failures, which several JVMs would write.
                  Surefire can report success for a JVM that ran out of memory and skipped its remaining classes, unless that JVM exits. -->
-            <argLine>${chronicle.jvm} ${jdk.jvm} -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError ${test.jvm} ${module.jvm} ${leak.detection} -Djqwik.database=</argLine>
+            <argLine>${chronicle.jvm} ${jdk.jvm} -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError ${pages.jvm} ${test.jvm} ${module.jvm} ${leak.detection} -Djqwik.database=</argLine>
             <excludedGroups>${test.excluded.tags}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>

@@ -16,6 +16,9 @@
     <surefire.runOrder>reversealphabetical</surefire.runOrder>
     <!-- niceness 10: the integration tests have timeouts and often wait, and the simulation takes the CPU time that they leave -->
     <priority.jvm>-XX:-PrintWarnings -XX:ThreadPriorityPolicy=1 -XX:JavaPriority5_To_OSPriority=10 -XX:CompilerThreadPriority=10 -XX:VMThreadPriority=10</priority.jvm>
+    <!-- These JVMs live long enough for the optimizing compiler, if it takes only hot methods and inlines little. -->
+    <test.jvm>-XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=6000 -XX:Tier4CompileThreshold=150000
+      -XX:MaxInlineLevel=6 -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000</test.jvm>
     <coverage.jvm></coverage.jvm>
   </properties>
 
@@ -68,7 +71,7 @@
           <!-- hashCode=2 makes identity hashes constant, so that a seed replays in every JVM. -->
           <argLine>${coverage.jvm} -javaagent:${project.build.directory}/${project.build.finalName}-agent.jar
             -XX:+UnlockExperimentalVMOptions -XX:hashCode=2 ${priority.jvm} ${jdk.jvm}
-            -XX:+UseSerialGC -Xmx2g -Xmn256m -XX:+ExitOnOutOfMemoryError ${test.jvm} -Dio.netty.leakDetection.level=disabled -Djqwik.database=</argLine>
+            -XX:+UseSerialGC -Xmx2g -Xmn256m -XX:+ExitOnOutOfMemoryError ${pages.jvm} ${test.jvm} -Dio.netty.leakDetection.level=disabled -Djqwik.database=</argLine>
         </configuration>
       </plugin>
     </plugins>
