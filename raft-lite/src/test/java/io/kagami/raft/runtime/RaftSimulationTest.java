@@ -2,6 +2,7 @@ package io.kagami.raft.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.raft.CrashDisk;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
@@ -22,7 +23,7 @@ class RaftSimulationTest {
             } finally {
                 swallowed.check();
             }
-        } catch (AssertionError | RuntimeException e) {
+        } catch (AssertionError | CrashDisk.PowerLoss | RuntimeException e) {
             throw new AssertionError("replay with -Dseed=" + seed, e);
         }
     }

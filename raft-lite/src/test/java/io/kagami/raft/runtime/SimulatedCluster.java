@@ -82,6 +82,19 @@ final class SimulatedCluster {
                 return;
             }
             trace("start " + id);
+            try {
+                open();
+            } catch (CrashDisk.PowerLoss e) {
+                count("power losses while a store opens");
+                trace("crash " + id);
+                disk.restart();
+                onCrash.accept(this);
+                return;
+            }
+            act(Replica::start);
+        }
+
+        private void open() {
             machine = new Numbers();
             adoptStoredIdentity();
             forcesBeforeAction = disk.forces();
@@ -96,7 +109,6 @@ final class SimulatedCluster {
             clockOrigin = origin;
             pausedUntilMs = 0;
             workAtMs = Long.MAX_VALUE;
-            act(Replica::start);
         }
 
         /** As the broker does, takes the directory id from the store. */
