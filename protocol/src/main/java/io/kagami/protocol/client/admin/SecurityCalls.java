@@ -160,7 +160,8 @@ public final class SecurityCalls {
 
     /** Returns the names of each user's mechanisms, without those that this release does not know. */
     public static Call<Result<Map<String, List<String>>>> scramUsers() {
-        DescribeUserScramCredentialsRequestData request = new DescribeUserScramCredentialsRequestData().setUsers(null);
+        // Null also selects all users, but Kafka then fails to build an authorization error, and never responds.
+        var request = new DescribeUserScramCredentialsRequestData().setUsers(List.of());
         return Call.of(
                 request,
                 DescribeUserScramCredentialsResponseData.class,
