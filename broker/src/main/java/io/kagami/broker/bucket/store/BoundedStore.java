@@ -173,13 +173,20 @@ final class BoundedStore implements ObjectStore {
     }
 
     @Override
-    public synchronized void close() {
-        if (!closed) {
+    public void close() {
+        List<Call> calls;
+        synchronized (this) {
+            if (closed) {
+                return;
+            }
             closed = true;
             inFlight.values().forEach(result -> result.completeExceptionally(closedFailure()));
-            pool.shutdown();
-            backend.close();
+            calls = List.copyOf(inFlight.keySet());
         }
+        // HttpClient can throw if a request is aborted while its connection pool closes.
+        calls.forEach(Call::abort);
+        pool.shutdown();
+        backend.close();
     }
 
     private <T> T run(String key, Work<T> work) throws BucketException {

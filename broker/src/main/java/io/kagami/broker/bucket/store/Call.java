@@ -24,7 +24,11 @@ final class Call {
 
     private final long timeoutNanos;
     private long deadline;
-    private boolean ended;
+    private volatile boolean ended;
+
+    /** Separate from the lock of the buffers, which a sink holds while it writes to a disk. */
+    private final Object abortLock = new Object();
+
     private Runnable abort = () -> {};
 
     Call(Duration timeout) {
@@ -43,13 +47,25 @@ final class Call {
 
     /** @param action closes the connection in use, without blocking */
     synchronized void onEnd(Runnable action) throws IOException {
-        moved(0);
-        abort = action;
+        synchronized (abortLock) {
+            moved(0);
+            abort = action;
+        }
     }
 
+    /** Aborts the call. Once this returns, the caller's buffers are no longer used. */
     synchronized void end() {
-        ended = true;
-        abort.run();
+        abort();
+    }
+
+    /** Closes the connection in use, once, and fails all further steps. */
+    void abort() {
+        synchronized (abortLock) {
+            if (!ended) {
+                ended = true;
+                abort.run();
+            }
+        }
     }
 
     /** Copies until the stream ends or the target is full. */

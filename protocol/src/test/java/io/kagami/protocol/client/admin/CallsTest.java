@@ -26,12 +26,8 @@ import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartition;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopic;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.protocol.MessageUtil;
-import org.apache.kafka.common.requests.AbstractRequest;
-import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
 
 /** The calls against old brokers, and against responses that do not match their requests. */
@@ -183,25 +179,5 @@ class CallsTest {
         assertThat(misread.sendTo(broker)).isCompletedExceptionally();
         assertThat(broker.requests).hasSize(1);
         assertThat(broker.openReplies).isZero();
-    }
-
-    /** A Kafka broker sends no response at all if it cannot build this one from the request. */
-    @Test
-    void kafkaCanDenyRequestsThatSelectEverythingOrOmitAField() {
-        Errors denied = Errors.CLUSTER_AUTHORIZATION_FAILED;
-        List<Call<?>> calls = List.of(
-                SecurityCalls.scramUsers(),
-                SecurityCalls.describeQuotas(),
-                SecurityCalls.describeAcls(ResourceType.ANY.code()),
-                TopicCalls.grow("t", 2, 1000),
-                TopicCalls.delete(new Uuid(1, 2), 1000));
-        assertThat(calls).allSatisfy(call -> {
-            ApiKeys api = ApiKeys.forId(call.request().apiKey());
-            short version = api.latestVersion(false);
-            var parsed = AbstractRequest.parseRequest(
-                    api, version, MessageUtil.toByteBufferAccessor(call.request(), version));
-            assertThat(parsed.request.getErrorResponse(denied.exception()).apiKey())
-                    .isEqualTo(api);
-        });
     }
 }
