@@ -1,7 +1,6 @@
 package io.kagami.cli.mirrors.manage;
 
 import io.kagami.cli.connection.Clusters;
-import io.kagami.cli.ledger.ReceiptSummary;
 import io.kagami.cli.mirrors.action.Change;
 import io.kagami.cli.mirrors.action.ChangeScreen;
 import io.kagami.cli.mirrors.action.MirrorAction;
@@ -11,7 +10,6 @@ import io.kagami.cli.mirrors.action.OperationWait;
 import io.kagami.cli.mirrors.role.StopResult;
 import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Screen;
-import io.kagami.cli.wire.Ledger;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsResponse;
@@ -95,10 +93,6 @@ public final class WaitAction extends MirrorAction {
         if (change != Change.STOP || !stop.hasFigures()) {
             return outcome.outcome(this, mirror, change);
         }
-        return stop.answer(
-                        screen,
-                        topics -> lookUp(
-                                wire -> ReceiptSummary.latest(new Ledger(wire, screen::printError), mirror, topics)))
-                .next(suggest(stop.nextSubcommand(), List.of(mirror), ""));
+        return stop.answer(screen, mirror, this::lookUp).next(suggest(stop.nextSubcommand(), List.of(mirror), ""));
     }
 }

@@ -1,13 +1,11 @@
 package io.kagami.cli.mirrors.role;
 
 import io.kagami.cli.connection.Clusters;
-import io.kagami.cli.ledger.ReceiptSummary;
 import io.kagami.cli.mirrors.action.Change;
 import io.kagami.cli.mirrors.action.ChangeScreen;
 import io.kagami.cli.mirrors.action.OperationAction;
 import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Screen;
-import io.kagami.cli.wire.Ledger;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.StatusCode;
@@ -72,9 +70,7 @@ abstract class StopAction extends OperationAction {
         if (!result.hasFigures()) {
             return super.outcome(response);
         }
-        Answer answer = result.answer(
-                screen,
-                topics -> lookUp(wire -> ReceiptSummary.latest(new Ledger(wire, screen::printError), mirror, topics)));
+        Answer answer = result.answer(screen, mirror, this::lookUp);
         return result.hasTimedOut()
                 ? answer.next("Once that is fixed", repetition())
                 : answer.next(suggest(result.nextSubcommand(), List.of(mirror), ""));

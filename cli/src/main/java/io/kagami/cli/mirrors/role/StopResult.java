@@ -7,6 +7,8 @@ import io.kagami.cli.view.CutFacts;
 import io.kagami.cli.view.LossFacts;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
+import io.kagami.cli.wire.Ledger;
+import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.StatusCode;
@@ -14,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -24,8 +27,13 @@ import java.util.stream.Stream;
  * @param noun "failover" or "drain"
  */
 public record StopResult(ChangeScreen change, String noun) {
+    /** Reads from the cluster; empty if that fails. */
+    public interface Lookup {
+        <T> Optional<T> read(Function<Wire, T> request);
+    }
+
     /** Reads the latest receipt of each of these topics; empty if that fails. */
-    public interface Receipts {
+    private interface Receipts {
         Optional<Map<String, Map<String, Object>>> of(Predicate<String> topics);
     }
 
@@ -46,7 +54,7 @@ public record StopResult(ChangeScreen change, String noun) {
     }
 
     /** The screen, without the next command. */
-    public Answer answer(Screen screen, Receipts receipts) {
+    public Answer answer(Screen screen, String mirror, Lookup lookup) {
         List<TopicResult> refused = change.refused();
         Answer answer = new Answer(screen);
         if (!refused.isEmpty()) {
@@ -69,7 +77,11 @@ public record StopResult(ChangeScreen change, String noun) {
         if (!counted.isEmpty()) {
             answer.verdict(Numbers.of(counted.size(), "topic") + (counted.size() == 1 ? " is" : " are")
                     + (repeated ? " already" : "") + " writable: " + ChangeScreen.names(counted));
-            addCost(answer, counted, receipts);
+            addCost(
+                    answer,
+                    counted,
+                    topics -> lookup.read(
+                            wire -> ReceiptSummary.latest(new Ledger(wire, screen::printError), mirror, topics)));
         }
         if (!repeated && !earlier.get(true).isEmpty()) {
             answer.fact("Stopped before", ChangeScreen.names(earlier.get(true)) + "; not changed by this command");
