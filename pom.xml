@@ -106,10 +106,9 @@
     <!-- what Chronicle Bytes needs of the JDK; bin/kagami passes the same -->
     <chronicle.jvm>--add-opens=java.base/java.lang.reflect=ALL-UNNAMED --add-exports=java.base/jdk.internal.ref=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED</chronicle.jvm>
     <jdk.jvm></jdk.jvm>
-    <!-- test JVMs are too short-lived to repay the optimizing compiler -->
+    <!-- except in the simulation, test JVMs are too short-lived to repay the optimizing compiler -->
     <test.jvm>-XX:TieredStopAtLevel=1</test.jvm>
-    <!-- Huge pages save CPU time, as in .mvn/jvm.config. Only Linux knows the option, and a JVM warns if the kernel has disabled them. -->
-    <pages.jvm>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off</pages.jvm>
+    <pages.jvm></pages.jvm>
     <!-- tracks every buffer, but does not record a stack trace for each read and write -->
     <leak.detection>-Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.acquireAndReleaseOnly=true</leak.detection>
     <!-- a module adds its own test flags here -->
@@ -330,6 +329,12 @@
       <id>jdk-24</id>
       <activation><jdk>[24,)</jdk></activation>
       <properties><jdk.jvm>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jdk.jvm></properties>
+    </profile>
+    <profile>
+      <!-- Huge pages save CPU time, as in .mvn/jvm.config. Only Linux knows the option, and a JVM warns if the kernel has disabled them. -->
+      <id>huge-pages</id>
+      <activation><file><exists>/sys/kernel/mm/transparent_hugepage/enabled</exists></file></activation>
+      <properties><pages.jvm>-XX:+UseTransparentHugePages -Xlog:pagesize=off</pages.jvm></properties>
     </profile>
     <profile>
       <id>full</id>
