@@ -160,7 +160,7 @@ public final class SecurityCalls {
 
     /** Returns the names of each user's mechanisms, without those that this release does not know. */
     public static Call<Result<Map<String, List<String>>>> scramUsers() {
-        // Null also selects all users, but Kafka then fails to build an authorization error, and never responds.
+        // Null also selects all users, but Kafka 3.9.1 then fails to build an authorization error, and never responds.
         var request = new DescribeUserScramCredentialsRequestData().setUsers(List.of());
         return Call.of(
                 request,

@@ -16,6 +16,7 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
@@ -179,5 +180,13 @@ class CallsTest {
         assertThat(misread.sendTo(broker)).isCompletedExceptionally();
         assertThat(broker.requests).hasSize(1);
         assertThat(broker.openReplies).isZero();
+    }
+
+    /** Kafka 3.9.1 never responds to a denied request with a null list. */
+    @Test
+    void allScramUsersAreSelectedWithAnEmptyList() {
+        var request = (DescribeUserScramCredentialsRequestData)
+                SecurityCalls.scramUsers().request();
+        assertThat(request.users()).isEmpty();
     }
 }
