@@ -78,6 +78,7 @@ public final class SourceCluster {
 
     private final AdminDriver driver;
     private final ProbeQueue probes;
+    private final ListingConnections listings;
     private final OffsetLookup offsets;
     private final SourceMirrors mirrors;
     private final SourceIdentity identity;
@@ -130,6 +131,7 @@ public final class SourceCluster {
         this.pinned = pinned != null ? pinned : mirror.config().expectedClusterId();
         this.driver = new AdminDriver(new LoopBrokers(), mirror.executor()::post);
         this.probes = new ProbeQueue(mirror, this);
+        this.listings = new ListingConnections(mirror, this);
         this.offsets = new OffsetLookup(mirror, this);
         this.mirrors = new SourceMirrors(mirror, this);
         this.identity = new SourceIdentity(mirror, this);
@@ -559,6 +561,10 @@ public final class SourceCluster {
         }
         known.leaders().put(partition, new Leader(node, epoch));
         return true;
+    }
+
+    ListingConnections listings() {
+        return listings;
     }
 
     AdminDriver driver() {

@@ -55,14 +55,17 @@ public record SourceSecurity(SourceCluster source) {
     public void quotas(Consumer<Quotas> ok, Consumer<Throwable> failed) {
         source.metadata(
                 List.of(),
-                verified -> source.sendToAny(
-                        SecurityCalls.describeQuotas(),
-                        result -> unwrap(
-                                result,
-                                values -> ok.accept(new Quotas(
-                                        verified.clusterId(), verified.nodes().size(), values)),
+                verified -> source.listings()
+                        .sendToAny(
+                                SecurityCalls.describeQuotas(),
+                                result -> unwrap(
+                                        result,
+                                        values -> ok.accept(new Quotas(
+                                                verified.clusterId(),
+                                                verified.nodes().size(),
+                                                values)),
+                                        failed),
                                 failed),
-                        failed),
                 failed);
     }
 
@@ -143,7 +146,7 @@ public record SourceSecurity(SourceCluster source) {
 
     private <V> void send(
             Call<Result<V>> call, Errors ifUnsupported, Consumer<Result<V>> ok, Consumer<Throwable> failed) {
-        source.sendToAny(call, ok, failure -> {
+        source.listings().sendToAny(call, ok, failure -> {
             if (failure instanceof UnsupportedApi) {
                 ok.accept(Result.failed(ifUnsupported.exception()));
             } else {

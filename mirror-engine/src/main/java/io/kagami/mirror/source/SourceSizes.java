@@ -79,17 +79,18 @@ public final class SourceSizes {
                 .flatMap(topic ->
                         topic.partitions().stream().map(info -> new TopicPartition(topic.name(), info.partition())))
                 .toList();
-        source.send(
-                broker,
-                LogCalls.directories(partitions),
-                result -> {
-                    onResult(result);
-                    next.run();
-                },
-                failure -> {
-                    problem = Texts.reason(failure);
-                    next.run();
-                });
+        source.listings()
+                .send(
+                        List.of(broker),
+                        LogCalls.directories(partitions),
+                        result -> {
+                            onResult(result);
+                            next.run();
+                        },
+                        failure -> {
+                            problem = Texts.reason(failure);
+                            next.run();
+                        });
     }
 
     private void onResult(Result<List<LogCalls.Directory>> result) {
