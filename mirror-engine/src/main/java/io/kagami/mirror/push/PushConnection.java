@@ -8,6 +8,7 @@ import io.kagami.mirror.source.ProduceCall;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.source.TargetLogs;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -194,7 +195,7 @@ final class PushConnection {
         return response.baseOffset();
     }
 
-    /** The response has no offsets, and merges the errors of a partition's markers. A broker serves the ListOffsets behind it only afterwards. */
+    /** The response has no offsets, and merges the errors of a partition's markers. Kafka serves the ListOffsets behind it only afterwards. */
     private CompletableFuture<Function<Sent, Long>> writeMarkers(List<Sent> runs) {
         WriteTxnMarkersRequestData request = new WriteTxnMarkersRequestData();
         for (Sent each : runs) {
@@ -212,8 +213,12 @@ final class PushConnection {
         CompletableFuture<WriteTxnMarkersResponseData> written = send(request, WriteTxnMarkersResponseData.class);
         List<PartitionName> partitions =
                 runs.stream().map(each -> each.writer().at()).toList();
+        // Kagami handles the requests of a connection concurrently.
+        Connection connection = opened.join();
         CompletableFuture<Function<PartitionName, Long>> ends =
-                context.logs().highWatermarks(opened.join(), partitions);
+                connection.version(PrivateApi.DESCRIBE_CLUSTER_MIRRORS.key()).isPresent()
+                        ? written.thenCompose(done -> context.logs().highWatermarks(connection, partitions))
+                        : context.logs().highWatermarks(connection, partitions);
         return written.thenCombine(ends, (response, endOffsets) -> {
             Map<PartitionName, Short> errors = new HashMap<>();
             response.markers().forEach(marker -> marker.topics().forEach(topic -> topic.partitions()
