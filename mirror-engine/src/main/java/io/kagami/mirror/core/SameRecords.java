@@ -24,7 +24,8 @@ public final class SameRecords {
     /** What is above it in a batch is no part of it: offset, length, and either the epoch or the checksum. */
     private static final int CONTENT_AT = 16;
 
-    private static final int INFLATED_BYTES_MAX = 128 << 20;
+    /** Does not follow the heap, because a retry that cannot be read is taken for another batch. */
+    private static final int RETRY_BYTES_MAX = 128 << 20;
 
     private SameRecords() {}
 
@@ -40,7 +41,7 @@ public final class SameRecords {
         try {
             for (BatchView batch : RecordBatches.of(batches)) {
                 if (batch.lastOffset() >= offset) {
-                    batch.forEach(INFLATED_BYTES_MAX, record -> {
+                    batch.forEach(BatchView.INFLATED_BYTES_MAX, record -> {
                         if (record.offset() == offset) {
                             digest[0] = digest(record, batch.control());
                         }
@@ -93,9 +94,7 @@ public final class SameRecords {
         }
         int size = BatchHeader.sizeInBytes(theirs, theirs.position());
         ByteBuffer there = theirs.slice(theirs.position(), size);
-        if (size == ours.remaining()
-                && ours.slice(ours.position() + CONTENT_AT, size - CONTENT_AT)
-                        .equals(there.slice(CONTENT_AT, size - CONTENT_AT))) {
+        if (content(ours).equals(content(there))) {
             return Verdict.SAME;
         }
         try {
@@ -117,8 +116,11 @@ public final class SameRecords {
             if (copy.baseOffset() != firstOffset) {
                 return Verdict.UNKNOWN;
             }
-            RecordCursor ours = new RecordCursor(batch);
-            RecordCursor theirs = new RecordCursor(copy);
+            if (content(batch.bytes()).equals(content(copy.bytes()))) {
+                return Verdict.SAME;
+            }
+            RecordCursor ours = new RecordCursor(batch, RETRY_BYTES_MAX, bytes -> {});
+            RecordCursor theirs = new RecordCursor(copy, RETRY_BYTES_MAX, bytes -> {});
             Verdict verdict = Verdict.UNKNOWN;
             for (long offset = firstOffset; theirs.next(); verdict = Verdict.SAME) {
                 for (; offset <= theirs.offset(); offset++) {
@@ -139,10 +141,10 @@ public final class SameRecords {
 
     private static Verdict records(BatchView ours, List<BatchView> theirs) {
         Map<Long, RecordView> here = new HashMap<>();
-        ours.forEach(INFLATED_BYTES_MAX, record -> here.put(record.offset(), record));
+        ours.forEach(BatchView.INFLATED_BYTES_MAX, record -> here.put(record.offset(), record));
         Verdict[] verdict = {Verdict.UNKNOWN};
         for (BatchView batch : theirs) {
-            batch.forEach(INFLATED_BYTES_MAX, record -> {
+            batch.forEach(BatchView.INFLATED_BYTES_MAX, record -> {
                 RecordView same = here.get(record.offset());
                 if (same != null && (!same.equals(record) || batch.control() != ours.control())) {
                     verdict[0] = Verdict.OTHER;
@@ -152,5 +154,9 @@ public final class SameRecords {
             });
         }
         return verdict[0];
+    }
+
+    private static ByteBuffer content(ByteBuffer batch) {
+        return batch.slice(batch.position() + CONTENT_AT, batch.remaining() - CONTENT_AT);
     }
 }

@@ -12,6 +12,7 @@ import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -98,11 +99,11 @@ final class ChunkEncoder {
                 .map(Batches.Batch::view)
                 .toList();
         slab = sizeOf(visible) < SLAB_BYTES_MIN ? null : slabs.get().clear();
-        try {
+        try (Decompression decompression = new Decompression()) {
             int first = 0;
             for (int end = 1; end <= visible.size() && requests < REQUESTS_MAX; end++) {
                 if (end == visible.size() || !continues(visible.get(end - 1), visible.get(end))) {
-                    addRun(visible.subList(first, end), batchBytes);
+                    addRun(visible.subList(first, end), batchBytes, decompression);
                     first = end;
                 }
             }
@@ -131,7 +132,7 @@ final class ChunkEncoder {
         return batch.codec() == before.codec() && batch.baseOffset() == before.lastOffset() + 1;
     }
 
-    private void addRun(List<BatchView> run, int batchBytes) {
+    private void addRun(List<BatchView> run, int batchBytes, Decompression decompression) {
         Codec codec = run.get(0).codec();
         boolean merges = codec == Codec.NONE
                 ? run.size() > 1
@@ -145,7 +146,16 @@ final class ChunkEncoder {
             return;
         }
         for (BatchView batch : run) {
-            RecordCursor record = new RecordCursor(batch);
+            Optional<RecordCursor> small = Decompression.openIfSmall(batch);
+            if (small.isEmpty() && isPlain(batch) && batch.sizeInBytes() <= batchBytes) {
+                endBatch(codec);
+                if (!skipTo(batch.baseOffset())) {
+                    return;
+                }
+                add(batch.bytes());
+                continue;
+            }
+            RecordCursor record = small.orElseGet(() -> decompression.open(batch));
             while (record.next()) {
                 if (record.offset() >= offset) {
                     ByteBuffer content = record.content();

@@ -56,14 +56,16 @@ final class CostEstimate {
     private static LongSummaryStatistics gaps(Batches sample, long from) {
         LongSummaryStatistics gaps = new LongSummaryStatistics();
         long expected = from;
-        for (LogCursor cursor = new LogCursor(offset -> sample, from, sample.nextOffset());
-                cursor.offset() < sample.nextOffset();
-                cursor.next()) {
-            if (cursor.isRecord()) {
-                if (cursor.offset() > expected) {
-                    gaps.accept(cursor.offset() - expected);
+        try (Decompression decompression = new Decompression()) {
+            for (LogCursor cursor = new LogCursor(decompression, offset -> sample, from, sample.nextOffset());
+                    cursor.offset() < sample.nextOffset();
+                    cursor.next()) {
+                if (cursor.isRecord()) {
+                    if (cursor.offset() > expected) {
+                        gaps.accept(cursor.offset() - expected);
+                    }
+                    expected = cursor.offset() + 1;
                 }
-                expected = cursor.offset() + 1;
             }
         }
         if (expected < sample.nextOffset()) {

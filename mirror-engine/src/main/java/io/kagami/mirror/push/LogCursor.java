@@ -8,6 +8,7 @@ import java.util.function.LongFunction;
 
 /** Steps through a range of one log: its visible records, and its markers and aborted batches as a whole. Not thread-safe. */
 final class LogCursor {
+    private final Decompression decompression;
     private final LongFunction<Batches> reads;
     private final long from;
     private final long to;
@@ -21,7 +22,8 @@ final class LogCursor {
     private long offset;
 
     /** @param reads gives the batches from an offset on */
-    LogCursor(LongFunction<Batches> reads, long from, long to) {
+    LogCursor(Decompression decompression, LongFunction<Batches> reads, long from, long to) {
+        this.decompression = decompression;
         this.reads = reads;
         this.from = from;
         this.to = to;
@@ -74,7 +76,7 @@ final class LogCursor {
                 if (found.isHidden()) {
                     return batch.baseOffset();
                 }
-                record = found.visible() ? new RecordCursor(batch) : null;
+                record = found.visible() ? decompression.open(batch) : null;
             } else if (readOffset < to) {
                 Batches read = reads.apply(readOffset);
                 batches = read.all().iterator();

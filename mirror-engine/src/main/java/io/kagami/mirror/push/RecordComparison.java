@@ -77,6 +77,7 @@ final class RecordComparison {
 
     private final Rules rules;
     private final Local local;
+    private final Decompression decompression = new Decompression();
     private final Set<BatchView> onlyOnTarget = new LinkedHashSet<>();
 
     /** By key, the last record that the target lacks, and that another replica may have compacted. */
@@ -105,12 +106,20 @@ final class RecordComparison {
 
     /** Compares from the offset to the end of the target's batches, but not beyond {@code to}. */
     Result run(Batches target, long from, long to) {
+        try (decompression) {
+            return compare(target, from, to);
+        } finally {
+            unpushed = null;
+        }
+    }
+
+    private Result compare(Batches target, long from, long to) {
         long end = Math.min(to, target.nextOffset());
         reachesStop = end >= rules.known().origin().commonOffset();
-        LogCursor theirs = new LogCursor(offset -> target, from, end);
+        LogCursor theirs = new LogCursor(decompression, offset -> target, from, end);
 
-        LogCursor ours =
-                new LogCursor(local.reads(), Math.max(from, localStart()), Math.min(end, local.lastStableOffset()));
+        LogCursor ours = new LogCursor(
+                decompression, local.reads(), Math.max(from, localStart()), Math.min(end, local.lastStableOffset()));
         while (theirs.offset() < end || ours.offset() < end) {
             boolean onTarget = theirs.offset() <= ours.lastOffset();
             boolean onLocal = ours.offset() <= theirs.lastOffset();
@@ -226,7 +235,7 @@ final class RecordComparison {
 
     /** Removes each key that this cluster has at a higher offset within the range. */
     private void removeReplaced(Map<ByteBuffer, Long> offsets, long from, long to) {
-        for (LogCursor later = new LogCursor(local.reads(), from, to);
+        for (LogCursor later = new LogCursor(decompression, local.reads(), from, to);
                 later.offset() < to && !offsets.isEmpty();
                 later.next()) {
             if (later.isRecord() && offsets.getOrDefault(later.record().key(), Long.MAX_VALUE) < later.offset()) {
@@ -259,8 +268,8 @@ final class RecordComparison {
                 || compactedFurther
                 || (record.isTombstone() && offset < local.removedOffset());
         if (unpushed == null) {
-            unpushed =
-                    new LogCursor(local.reads(), Math.max(rules.targetEnd(), localStart()), local.lastStableOffset());
+            unpushed = new LogCursor(
+                    decompression, local.reads(), Math.max(rules.targetEnd(), localStart()), local.lastStableOffset());
             while (!unpushed.isRecord() && unpushed.offset() < Long.MAX_VALUE) {
                 unpushed.next();
             }

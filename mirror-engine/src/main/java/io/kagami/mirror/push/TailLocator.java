@@ -106,8 +106,11 @@ record TailLocator(PushContext context, MirrorPartition id, TailRange range) {
     private CompletableFuture<Long> firstLocalOffset(long from, long to) {
         return context.flow().on(context.scan(id, from, log -> {
             long start = Math.max(from, log.view().startOffset());
-            LogCursor cursor = new LogCursor(offset -> Batches.await(log, offset, PROBE_BYTES), start, to);
-            return Math.max(start, cursor.offset());
+            try (Decompression decompression = new Decompression()) {
+                LogCursor cursor =
+                        new LogCursor(decompression, offset -> Batches.await(log, offset, PROBE_BYTES), start, to);
+                return Math.max(start, cursor.offset());
+            }
         }));
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.protocol.records.BatchBuilder;
+import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.MalformedRecords;
 import io.kagami.protocol.records.PlainBatches;
@@ -49,6 +50,25 @@ class ChunkEncoderTest {
                     .as("seed %d", seed)
                     .isEqualTo(visible.tailMap(from));
         }
+    }
+
+    @Test
+    void aBatchThatIsLargeOnlyAfterDecompressionIsNotMerged() {
+        ByteBuffer log = ByteBuffer.allocate(1 << 20);
+        Map<Long, SimpleRecord> visible = new TreeMap<>();
+        for (long offset = 0; offset < 14; offset += 2) {
+            SimpleRecord record =
+                    new SimpleRecord(offset, new byte[offset == 6 ? BatchView.INFLATED_BYTES_MAX / 30 : 1]);
+            log.put(MemoryRecords.withRecords(offset, Compression.zstd().build(), record, record)
+                    .buffer());
+            visible.putAll(Map.of(offset, record, offset + 1, record));
+        }
+        Batches batches = Batches.of(log.flip(), next -> List.of(), 14);
+
+        assertThat(encoder.encode(batches, 0, 100_000).writes())
+                .map(Write::count)
+                .containsExactly(6L, 2L, 6L);
+        assertThat(push(batches, 0, 100_000)).isEqualTo(visible);
     }
 
     private static long appendBatch(

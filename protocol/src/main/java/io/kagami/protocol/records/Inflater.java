@@ -17,10 +17,6 @@ final class Inflater {
     private Inflater() {}
 
     /** The payload itself when it is not compressed. */
-    static ByteBuffer inflate(BatchView batch, ByteBuffer payload, int bytesMax) {
-        return inflate(batch, payload, bytesMax, bytes -> {});
-    }
-
     static ByteBuffer inflate(BatchView batch, ByteBuffer payload, int bytesMax, IntConsumer onInflated) {
         Codec codec = batch.codec();
         if (codec == Codec.NONE) {
@@ -96,7 +92,7 @@ final class Inflater {
     }
 
     private static MalformedRecords tooLarge(BatchView batch, int bytesMax) {
-        return new MalformedRecords(batch + " of " + batch.sizeInBytes() + " bytes inflates to more than " + bytesMax
+        return new InflatedTooLarge(batch + " of " + batch.sizeInBytes() + " bytes inflates to more than " + bytesMax
                 + " bytes, which this process reads at most with its memory");
     }
 }

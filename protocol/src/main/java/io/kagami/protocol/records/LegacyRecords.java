@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 
 /**
  * Reads messages of format versions 0 and 1: {@code offset int64, size int32, crc int32, magic int8, attributes int8, [timestamp
@@ -19,7 +20,7 @@ final class LegacyRecords {
 
     private LegacyRecords() {}
 
-    static void read(BatchView batch, int inflatedBytesMax, Consumer<RecordView> consumer) {
+    static void read(BatchView batch, int inflatedBytesMax, IntConsumer onInflated, Consumer<RecordView> consumer) {
         ByteBuffer bytes = batch.bytes();
         RecordView outer = message(batch, bytes, bytes.remaining());
         if (batch.codec() == Codec.NONE) {
@@ -29,7 +30,7 @@ final class LegacyRecords {
         if (outer.value() == null) {
             throw new MalformedRecords("the compressed message at offset " + outer.offset() + " wraps nothing");
         }
-        ByteBuffer inner = Inflater.inflate(batch, outer.value(), inflatedBytesMax);
+        ByteBuffer inner = Inflater.inflate(batch, outer.value(), inflatedBytesMax, onInflated);
         List<RecordView> wrapped = new ArrayList<>();
         while (inner.hasRemaining()) {
             int size = inner.remaining() < OVERHEAD ? -1 : inner.getInt(inner.position() + SIZE_AT);

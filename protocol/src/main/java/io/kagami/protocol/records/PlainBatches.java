@@ -79,7 +79,8 @@ public final class PlainBatches {
     }
 
     private ByteBuffer compressed(Codec codec) {
-        ByteBufferOutputStream bytes = new ByteBufferOutputStream(BatchRecords.HEADER_BYTES + out.position() / 2);
+        ByteBufferOutputStream bytes = new ByteBufferOutputStream(
+                BatchRecords.HEADER_BYTES + Math.min(RETAINED_BYTES_MAX, out.position() / 2));
         bytes.position(BatchRecords.HEADER_BYTES);
         try (OutputStream stream = codec.compression().wrapForOutput(bytes, RecordBatch.MAGIC_VALUE_V2)) {
             stream.write(out.array(), BatchRecords.HEADER_BYTES, out.position() - BatchRecords.HEADER_BYTES);

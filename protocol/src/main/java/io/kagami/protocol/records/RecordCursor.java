@@ -2,7 +2,9 @@ package io.kagami.protocol.records;
 
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntConsumer;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -11,7 +13,6 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /** Steps through the records of one batch of any format version without decoding their content, which therefore keeps its exact bytes. */
 public final class RecordCursor {
-    private static final int INFLATED_BYTES_MAX = 128 << 20;
 
     private final BatchView batch;
     private final ByteBuffer in;
@@ -23,22 +24,27 @@ public final class RecordCursor {
     private long timestamp;
     private int contentAt;
 
-    /** @throws MalformedRecords if the batch cannot be decompressed */
-    public RecordCursor(BatchView batch) {
-        this.batch = batch.magic() < 2 ? upgraded(batch) : batch;
+    /**
+     * @param onInflated gets the size of each piece while the batch is decompressed
+     * @throws MalformedRecords if the batch cannot be decompressed
+     */
+    public RecordCursor(BatchView batch, int inflatedBytesMax, IntConsumer onInflated) {
+        this.batch = batch.magic() < 2 ? upgraded(batch, inflatedBytesMax, onInflated) : batch;
         ByteBuffer bytes = this.batch.bytes();
         this.in = Inflater.inflate(
                 this.batch,
                 bytes.slice(BatchRecords.HEADER_BYTES, bytes.limit() - BatchRecords.HEADER_BYTES),
-                INFLATED_BYTES_MAX);
+                inflatedBytesMax,
+                onInflated);
         this.baseOffset = this.batch.baseOffset();
         this.baseTimestamp = bytes.getLong(BatchRecords.BASE_TIMESTAMP_AT);
         this.appendTime = this.batch.logAppendTime();
         this.left = bytes.getInt(BatchRecords.COUNT_AT);
     }
 
-    private static BatchView upgraded(BatchView legacy) {
-        List<RecordView> records = legacy.records(INFLATED_BYTES_MAX);
+    private static BatchView upgraded(BatchView legacy, int inflatedBytesMax, IntConsumer onInflated) {
+        List<RecordView> records = new ArrayList<>();
+        LegacyRecords.read(legacy, inflatedBytesMax, onInflated, records::add);
         try (MemoryRecordsBuilder builder = MemoryRecords.builder(
                 ByteBuffer.allocate(legacy.sizeInBytes() + BatchRecords.HEADER_BYTES),
                 Compression.NONE,
