@@ -15,7 +15,8 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A broker with a heap of 128 MiB pushes the largest compressed batches that it accepts, and their markers, to another Kagami. */
 @FullTier
@@ -26,13 +27,15 @@ class LargeBatchPushIT {
     /** Enough for the push to try to merge them. */
     private static final int BATCHES = 6;
 
-    @Test
-    void theTopicIsHandedOverWithoutARetry() throws IOException {
+    /** Batches with log append times must be decompressed and rewritten. */
+    @ParameterizedTest
+    @ValueSource(strings = {"CreateTime", "LogAppendTime"})
+    void theTopicIsHandedOverWithoutARetry(String timestampType) throws IOException {
         try (EmbeddedBroker target = new EmbeddedBroker("large-push-target");
                 KagamiProcess kagami = KagamiProcess.stopped("large-push", "128m", Map.of());
                 Operator operator = new Operator(kagami)) {
             kagami.start();
-            Fill.create(kagami.bootstrap(), TOPIC, PARTITIONS, Map.of());
+            Fill.create(kagami.bootstrap(), TOPIC, PARTITIONS, Map.of("message.timestamp.type", timestampType));
             produce(kagami.bootstrap());
             kagami.createMirror("m", target.bootstrap());
 

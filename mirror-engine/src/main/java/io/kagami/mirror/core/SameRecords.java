@@ -119,8 +119,8 @@ public final class SameRecords {
             if (content(batch.bytes()).equals(content(copy.bytes()))) {
                 return Verdict.SAME;
             }
-            RecordCursor ours = new RecordCursor(batch, RETRY_BYTES_MAX, bytes -> {});
-            RecordCursor theirs = new RecordCursor(copy, RETRY_BYTES_MAX, bytes -> {});
+            RecordCursor ours = new RecordCursor(batch, RETRY_BYTES_MAX);
+            RecordCursor theirs = new RecordCursor(copy, RETRY_BYTES_MAX);
             Verdict verdict = Verdict.UNKNOWN;
             for (long offset = firstOffset; theirs.next(); verdict = Verdict.SAME) {
                 for (; offset <= theirs.offset(); offset++) {

@@ -155,7 +155,7 @@ final class ChunkEncoder {
                 add(batch.bytes());
                 continue;
             }
-            RecordCursor record = small.orElseGet(() -> decompression.open(batch));
+            RecordCursor record = small.orElseGet(() -> decompression.openLarge(batch));
             while (record.next()) {
                 if (record.offset() >= offset) {
                     ByteBuffer content = record.content();
@@ -175,11 +175,10 @@ final class ChunkEncoder {
     /** Whether the target would show the records of the unchanged payload as this cluster does. */
     private boolean isPlain(BatchView batch) {
         ByteBuffer bytes = batch.bytes();
-        return batch.magic() == 2
+        return LazyRecords.hasNoGaps(batch)
                 && batch.baseOffset() >= offset
                 && !batch.logAppendTime()
-                && BatchHeader.deleteHorizonMs(bytes, 0) < 0
-                && BatchHeader.recordCount(bytes, 0) == BatchHeader.lastOffsetDelta(bytes, 0) + 1;
+                && BatchHeader.deleteHorizonMs(bytes, 0) < 0;
     }
 
     private void endBatch(Codec codec) {

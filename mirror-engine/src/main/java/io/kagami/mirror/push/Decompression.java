@@ -11,33 +11,26 @@ import java.util.concurrent.locks.ReentrantLock;
  * reads large ones at a time. Not thread-safe.
  */
 final class Decompression implements AutoCloseable {
-    private static final int LARGE_BYTES = BatchView.INFLATED_BYTES_MAX / 16;
     private static final ReentrantLock LARGE = new ReentrantLock(true);
 
-    private long batchBytes;
     private boolean locked;
-
-    /** Blocks if the batch is large, and another task has opened one. The cursor must not be kept after {@link #close}. */
-    RecordCursor open(BatchView batch) {
-        batchBytes = 0;
-        return new RecordCursor(batch, BatchView.INFLATED_BYTES_MAX, this::onInflated);
-    }
 
     /** Empty if the batch is large. It never blocks. */
     static Optional<RecordCursor> openIfSmall(BatchView batch) {
         try {
-            return Optional.of(new RecordCursor(batch, LARGE_BYTES, bytes -> {}));
+            return Optional.of(new RecordCursor(batch, RecordCursor.SMALL_BYTES_MAX));
         } catch (InflatedTooLarge large) {
             return Optional.empty();
         }
     }
 
-    private void onInflated(int bytes) {
-        batchBytes += bytes;
-        if (batchBytes > LARGE_BYTES && !locked) {
+    /** Blocks while another task has opened a large batch. The cursor must not be kept after {@link #close}. */
+    RecordCursor openLarge(BatchView batch) {
+        if (!locked) {
             LARGE.lock();
             locked = true;
         }
+        return new RecordCursor(batch, BatchView.INFLATED_BYTES_MAX);
     }
 
     @Override

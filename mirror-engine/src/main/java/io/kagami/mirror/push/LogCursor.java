@@ -17,7 +17,7 @@ final class LogCursor {
     private BatchView batch;
 
     /** Null on a marker or an aborted batch. */
-    private RecordCursor record;
+    private LazyRecords record;
 
     private long offset;
 
@@ -45,15 +45,13 @@ final class LogCursor {
         return record != null && offset < to;
     }
 
-    /** Whether it is on a record with this timestamp and content, at any offset. */
-    boolean hasRecord(RecordCursor other) {
-        return isRecord()
-                && record.timestamp() == other.timestamp()
-                && record.content().equals(other.content());
+    /** Whether it is on a record with the timestamp and content of the other's record, at any offset. */
+    boolean hasRecord(LogCursor other) {
+        return isRecord() && record.matches(other.record);
     }
 
     RecordCursor record() {
-        return record;
+        return record.record();
     }
 
     BatchView batch() {
@@ -76,7 +74,7 @@ final class LogCursor {
                 if (found.isHidden()) {
                     return batch.baseOffset();
                 }
-                record = found.visible() ? decompression.open(batch) : null;
+                record = found.visible() ? new LazyRecords(decompression, batch) : null;
             } else if (readOffset < to) {
                 Batches read = reads.apply(readOffset);
                 batches = read.all().iterator();

@@ -181,13 +181,10 @@ final class RecordComparison {
             return;
         }
         targetRecords++;
-        if (ours != null && ours.hasRecord(theirs.record())) {
+        if (ours != null && ours.hasRecord(theirs)) {
             equal++;
             equalEnd = offset + 1;
-        } else if (ours != null
-                || !copy
-                || offset >= local.lastStableOffset()
-                || (pushed && isMisplaced(theirs.record()))) {
+        } else if (ours != null || !copy || offset >= local.lastStableOffset() || (pushed && isMisplaced(theirs))) {
             onlyOnTarget.add(theirs.batch());
             differ(
                     offset,
@@ -259,7 +256,8 @@ final class RecordComparison {
     }
 
     /** Of a pushed record where this cluster has a gap: whether it has taken the place of a marker, rather than been compacted here. */
-    private boolean isMisplaced(RecordCursor record) {
+    private boolean isMisplaced(LogCursor theirs) {
+        RecordCursor record = theirs.record();
         long offset = record.offset();
         // Unconfirmed offsets are not compacted during a push, so only another replica can have had a record there.
         boolean compactedFurther = local.compactedOffset()
@@ -275,7 +273,7 @@ final class RecordComparison {
             }
         }
         // If the target loses confirmed markers, the next batch lands too low.
-        return !removable || (offset >= localStart() && unpushed.hasRecord(record));
+        return !removable || (offset >= localStart() && unpushed.hasRecord(theirs));
     }
 
     /** @param marked whether a marker of this push has the offset, which the target's compaction cannot explain */

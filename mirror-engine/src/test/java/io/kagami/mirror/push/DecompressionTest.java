@@ -24,8 +24,8 @@ class DecompressionTest {
                 ofLarge.run();
             });
             try (Decompression first = new Decompression()) {
-                assertThat(first.open(large).next()).isTrue();
-                assertThat(first.open(large).next()).isTrue();
+                assertThat(first.openLarge(large).next()).isTrue();
+                assertThat(first.openLarge(large).next()).isTrue();
                 other.start();
                 assertThat(ofSmall.get()).isTrue();
                 while (other.isAlive() && other.getState() != Thread.State.WAITING) {
@@ -40,7 +40,9 @@ class DecompressionTest {
     private static FutureTask<Boolean> reading(BatchView batch) {
         return new FutureTask<>(() -> {
             try (Decompression task = new Decompression()) {
-                return task.open(batch).next();
+                return Decompression.openIfSmall(batch)
+                        .orElseGet(() -> task.openLarge(batch))
+                        .next();
             }
         });
     }

@@ -110,7 +110,7 @@ public final class BatchView {
         if (magic() == RecordBatch.MAGIC_VALUE_V2) {
             BatchRecords.read(this, budget, consumer);
         } else {
-            LegacyRecords.read(this, budget.batchBytesMax(), budget.onInflated(), consumer);
+            LegacyRecords.read(this, budget.batchBytesMax(), consumer);
         }
     }
 

@@ -14,21 +14,50 @@ final class Inflater {
     private static final byte[] SNAPPY_MAGIC = {(byte) 0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0};
     private static final int SNAPPY_HEADER_BYTES = 16;
 
+    private interface Reader<T> {
+        T read(InputStream inflated) throws IOException;
+    }
+
     private Inflater() {}
 
     /** The payload itself when it is not compressed. */
+    static ByteBuffer inflate(BatchView batch, ByteBuffer payload, int bytesMax) {
+        return inflate(batch, payload, bytesMax, bytes -> {});
+    }
+
     static ByteBuffer inflate(BatchView batch, ByteBuffer payload, int bytesMax, IntConsumer onInflated) {
-        Codec codec = batch.codec();
-        if (codec == Codec.NONE) {
-            return payload;
+        return batch.codec() == Codec.NONE
+                ? payload
+                : read(batch, payload, bytesMax, in -> readAll(batch, in, bytesMax, onInflated));
+    }
+
+    /** Decompresses twice, and allocates only the result. A buffer that doubles would fragment the heap with up to four times as much. */
+    static ByteBuffer inflateExactly(BatchView batch, ByteBuffer payload, int bytesMax) {
+        byte[] out = new byte[read(batch, payload, bytesMax, in -> count(batch, in, bytesMax))];
+        return read(batch, payload, bytesMax, in -> ByteBuffer.wrap(out, 0, in.readNBytes(out, 0, out.length)));
+    }
+
+    private static int count(BatchView batch, InputStream in, int bytesMax) throws IOException {
+        byte[] discarded = new byte[FIRST_STEP_BYTES];
+        int size = 0;
+        for (int read = in.read(discarded); read >= 0; read = in.read(discarded)) {
+            if (read > bytesMax - size) {
+                throw tooLarge(batch, bytesMax);
+            }
+            size += read;
         }
+        return size;
+    }
+
+    private static <T> T read(BatchView batch, ByteBuffer payload, int bytesMax, Reader<T> reader) {
+        Codec codec = batch.codec();
         if (codec == Codec.SNAPPY) {
             // its decoder allocates what a chunk declares before it reads the chunk
             checkSnappy(batch, payload.duplicate(), bytesMax);
         }
         try (InputStream in =
                 codec.compression().wrapForInput(payload.duplicate(), batch.magic(), BufferSupplier.NO_CACHING)) {
-            return readAll(batch, in, bytesMax, onInflated);
+            return reader.read(in);
         } catch (IOException | KafkaException | IllegalArgumentException e) {
             throw new MalformedRecords(batch + " cannot be decompressed as " + codec + ": " + e.getMessage(), e);
         }

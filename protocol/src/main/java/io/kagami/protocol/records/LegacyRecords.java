@@ -4,7 +4,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
 
 /**
  * Reads messages of format versions 0 and 1: {@code offset int64, size int32, crc int32, magic int8, attributes int8, [timestamp
@@ -20,7 +19,7 @@ final class LegacyRecords {
 
     private LegacyRecords() {}
 
-    static void read(BatchView batch, int inflatedBytesMax, IntConsumer onInflated, Consumer<RecordView> consumer) {
+    static void read(BatchView batch, int inflatedBytesMax, Consumer<RecordView> consumer) {
         ByteBuffer bytes = batch.bytes();
         RecordView outer = message(batch, bytes, bytes.remaining());
         if (batch.codec() == Codec.NONE) {
@@ -30,7 +29,7 @@ final class LegacyRecords {
         if (outer.value() == null) {
             throw new MalformedRecords("the compressed message at offset " + outer.offset() + " wraps nothing");
         }
-        ByteBuffer inner = Inflater.inflate(batch, outer.value(), inflatedBytesMax, onInflated);
+        ByteBuffer inner = Inflater.inflate(batch, outer.value(), inflatedBytesMax);
         List<RecordView> wrapped = new ArrayList<>();
         while (inner.hasRemaining()) {
             int size = inner.remaining() < OVERHEAD ? -1 : inner.getInt(inner.position() + SIZE_AT);

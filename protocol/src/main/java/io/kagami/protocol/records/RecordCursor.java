@@ -2,9 +2,7 @@ package io.kagami.protocol.records;
 
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.function.IntConsumer;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -13,6 +11,8 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /** Steps through the records of one batch of any format version without decoding their content, which therefore keeps its exact bytes. */
 public final class RecordCursor {
+    /** A batch that decompresses to more is large. */
+    public static final int SMALL_BYTES_MAX = BatchView.INFLATED_BYTES_MAX / 16;
 
     private final BatchView batch;
     private final ByteBuffer in;
@@ -24,27 +24,37 @@ public final class RecordCursor {
     private long timestamp;
     private int contentAt;
 
-    /**
-     * @param onInflated gets the size of each piece while the batch is decompressed
-     * @throws MalformedRecords if the batch cannot be decompressed
-     */
-    public RecordCursor(BatchView batch, int inflatedBytesMax, IntConsumer onInflated) {
-        this.batch = batch.magic() < 2 ? upgraded(batch, inflatedBytesMax, onInflated) : batch;
+    /** @throws MalformedRecords if the batch cannot be decompressed */
+    public RecordCursor(BatchView batch, int inflatedBytesMax) {
+        this.batch = batch.magic() < 2 ? upgraded(batch, inflatedBytesMax) : batch;
         ByteBuffer bytes = this.batch.bytes();
-        this.in = Inflater.inflate(
-                this.batch,
-                bytes.slice(BatchRecords.HEADER_BYTES, bytes.limit() - BatchRecords.HEADER_BYTES),
-                inflatedBytesMax,
-                onInflated);
+        this.in = inflatedBytesMax > SMALL_BYTES_MAX && this.batch.codec() != Codec.NONE
+                ? Inflater.inflateExactly(this.batch, payload(bytes), inflatedBytesMax)
+                : Inflater.inflate(this.batch, payload(bytes), inflatedBytesMax);
         this.baseOffset = this.batch.baseOffset();
         this.baseTimestamp = bytes.getLong(BatchRecords.BASE_TIMESTAMP_AT);
         this.appendTime = this.batch.logAppendTime();
         this.left = bytes.getInt(BatchRecords.COUNT_AT);
     }
 
-    private static BatchView upgraded(BatchView legacy, int inflatedBytesMax, IntConsumer onInflated) {
-        List<RecordView> records = new ArrayList<>();
-        LegacyRecords.read(legacy, inflatedBytesMax, onInflated, records::add);
+    /**
+     * Whether two batches of format 2 are known without decompression to have the same records, at the same distances from their base offsets.
+     */
+    public static boolean haveSamePayload(BatchView one, BatchView other) {
+        return one.codec() == other.codec()
+                && one.logAppendTime() == other.logAppendTime()
+                && one.maxTimestamp() == other.maxTimestamp()
+                && one.bytes().getLong(BatchRecords.BASE_TIMESTAMP_AT)
+                        == other.bytes().getLong(BatchRecords.BASE_TIMESTAMP_AT)
+                && payload(one.bytes()).equals(payload(other.bytes()));
+    }
+
+    private static ByteBuffer payload(ByteBuffer batch) {
+        return batch.slice(BatchRecords.HEADER_BYTES, batch.limit() - BatchRecords.HEADER_BYTES);
+    }
+
+    private static BatchView upgraded(BatchView legacy, int inflatedBytesMax) {
+        List<RecordView> records = legacy.records(inflatedBytesMax);
         try (MemoryRecordsBuilder builder = MemoryRecords.builder(
                 ByteBuffer.allocate(legacy.sizeInBytes() + BatchRecords.HEADER_BYTES),
                 Compression.NONE,
