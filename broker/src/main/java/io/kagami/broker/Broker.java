@@ -63,6 +63,7 @@ import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.BuildInfo;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.SystemPlatform;
+import io.kagami.protocol.records.InflationLimit;
 import io.kagami.protocol.status.StatusCode;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -327,6 +328,7 @@ public final class Broker implements AutoCloseable {
     private void applyHeapPlan() {
         HeapPlan heap = options.heap();
         LOG.info("heap plan for {}", heap);
+        InflationLimit.set(heap.inflatedBytesMax());
         if (heap.isOvercommitted()) {
             LOG.warn(StatusCode.HEAP_OVERCOMMITTED
                     .of(heap.committedBytes(), heap.heapBytes())

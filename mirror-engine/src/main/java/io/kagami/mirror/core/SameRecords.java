@@ -4,6 +4,7 @@ import io.kagami.log.StartDigest;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.core.TailSearch.Verdict;
 import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.InflationLimit;
 import io.kagami.protocol.records.MalformedRecords;
 import io.kagami.protocol.records.RecordBatches;
 import io.kagami.protocol.records.RecordCursor;
@@ -41,7 +42,7 @@ public final class SameRecords {
         try {
             for (BatchView batch : RecordBatches.of(batches)) {
                 if (batch.lastOffset() >= offset) {
-                    batch.forEach(BatchView.INFLATED_BYTES_MAX, record -> {
+                    batch.forEach(InflationLimit.bytesMax(), record -> {
                         if (record.offset() == offset) {
                             digest[0] = digest(record, batch.control());
                         }
@@ -141,10 +142,10 @@ public final class SameRecords {
 
     private static Verdict records(BatchView ours, List<BatchView> theirs) {
         Map<Long, RecordView> here = new HashMap<>();
-        ours.forEach(BatchView.INFLATED_BYTES_MAX, record -> here.put(record.offset(), record));
+        ours.forEach(InflationLimit.bytesMax(), record -> here.put(record.offset(), record));
         Verdict[] verdict = {Verdict.UNKNOWN};
         for (BatchView batch : theirs) {
-            batch.forEach(BatchView.INFLATED_BYTES_MAX, record -> {
+            batch.forEach(InflationLimit.bytesMax(), record -> {
                 RecordView same = here.get(record.offset());
                 if (same != null && (!same.equals(record) || batch.control() != ours.control())) {
                     verdict[0] = Verdict.OTHER;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.protocol.records.BatchBuilder;
-import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.Codec;
+import io.kagami.protocol.records.InflationLimit;
 import io.kagami.protocol.records.MalformedRecords;
 import io.kagami.protocol.records.PlainBatches;
 import java.nio.ByteBuffer;
@@ -57,8 +57,7 @@ class ChunkEncoderTest {
         ByteBuffer log = ByteBuffer.allocate(1 << 20);
         Map<Long, SimpleRecord> visible = new TreeMap<>();
         for (long offset = 0; offset < 14; offset += 2) {
-            SimpleRecord record =
-                    new SimpleRecord(offset, new byte[offset == 6 ? BatchView.INFLATED_BYTES_MAX / 30 : 1]);
+            SimpleRecord record = new SimpleRecord(offset, new byte[offset == 6 ? InflationLimit.bytesMax() / 30 : 1]);
             log.put(MemoryRecords.withRecords(offset, Compression.zstd().build(), record, record)
                     .buffer());
             visible.putAll(Map.of(offset, record, offset + 1, record));

@@ -3,6 +3,7 @@ package io.kagami.mirror.push;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.InflationLimit;
 import io.kagami.protocol.records.RecordBatches;
 import java.util.concurrent.FutureTask;
 import org.apache.kafka.common.compress.Compression;
@@ -16,7 +17,7 @@ class DecompressionTest {
     @Test
     void onlyALargeBatchWaitsForTheTaskThatHasOpenedOne() throws Exception {
         for (byte magic = 1; magic <= 2; magic++) {
-            BatchView large = batch(magic, BatchView.INFLATED_BYTES_MAX / 15);
+            BatchView large = batch(magic, InflationLimit.bytesMax() / 15);
             FutureTask<Boolean> ofSmall = reading(batch(magic, 1_000));
             FutureTask<Boolean> ofLarge = reading(large);
             Thread other = new Thread(() -> {

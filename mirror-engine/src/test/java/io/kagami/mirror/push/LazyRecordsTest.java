@@ -2,9 +2,8 @@ package io.kagami.mirror.push;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.InflationLimit;
 import io.kagami.protocol.records.RecordBatches;
-import io.kagami.protocol.records.RecordCursor;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class LazyRecordsTest {
-    private static final byte[] VALUE = new byte[RecordCursor.SMALL_BYTES_MAX / 2];
+    private static final byte[] VALUE = new byte[InflationLimit.smallBytesMax() / 2];
 
     private final Decompression decompression = new Decompression();
 
@@ -28,7 +27,7 @@ class LazyRecordsTest {
 
     @Test
     void equalPayloadsMatchEvenIfTheyAreTooLargeToDecompress() {
-        String keys = "k".repeat(BatchView.INFLATED_BYTES_MAX / VALUE.length + 1);
+        String keys = "k".repeat(InflationLimit.bytesMax() / VALUE.length + 1);
         assertThat(matching(zstd(keys), zstd(keys))).hasSize(keys.length());
     }
 

@@ -10,10 +10,6 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 
 /** One batch of any format version (for 0 and 1: one message with what it wraps) as a view of the bytes given. */
 public final class BatchView {
-    /** The most that this process decompresses of one batch: an eighth of the heap, from 16 to 128 MiB. */
-    public static final int INFLATED_BYTES_MAX =
-            (int) Math.max(16 << 20, Math.min(128 << 20, Runtime.getRuntime().maxMemory() / 8));
-
     private static final int V2_ATTRIBUTES_LOW_AT = 22;
     private static final int LEGACY_ATTRIBUTES_AT = 17;
     private static final int CODEC_MASK = 7;

@@ -11,8 +11,6 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /** Steps through the records of one batch of any format version without decoding their content, which therefore keeps its exact bytes. */
 public final class RecordCursor {
-    /** A batch that decompresses to more is large. */
-    public static final int SMALL_BYTES_MAX = BatchView.INFLATED_BYTES_MAX / 16;
 
     private final BatchView batch;
     private final ByteBuffer in;
@@ -28,7 +26,7 @@ public final class RecordCursor {
     public RecordCursor(BatchView batch, int inflatedBytesMax) {
         this.batch = batch.magic() < 2 ? upgraded(batch, inflatedBytesMax) : batch;
         ByteBuffer bytes = this.batch.bytes();
-        this.in = inflatedBytesMax > SMALL_BYTES_MAX && this.batch.codec() != Codec.NONE
+        this.in = inflatedBytesMax > InflationLimit.smallBytesMax() && this.batch.codec() != Codec.NONE
                 ? Inflater.inflateExactly(this.batch, payload(bytes), inflatedBytesMax)
                 : Inflater.inflate(this.batch, payload(bytes), inflatedBytesMax);
         this.baseOffset = this.batch.baseOffset();
