@@ -4,11 +4,12 @@ import io.kagami.log.StartDigest;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.core.TailSearch.Verdict;
 import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.InflatedTooLarge;
 import io.kagami.protocol.records.InflationLimit;
 import io.kagami.protocol.records.MalformedRecords;
 import io.kagami.protocol.records.RecordBatches;
-import io.kagami.protocol.records.RecordCursor;
 import io.kagami.protocol.records.RecordHeader;
+import io.kagami.protocol.records.RecordStream;
 import io.kagami.protocol.records.RecordView;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -25,7 +26,7 @@ public final class SameRecords {
     /** What is above it in a batch is no part of it: offset, length, and either the epoch or the checksum. */
     private static final int CONTENT_AT = 16;
 
-    /** Does not follow the heap, because a retry that cannot be read is taken for another batch. */
+    /** Bounds the time that a comparison takes on the mirror's loop. */
     private static final int RETRY_BYTES_MAX = 128 << 20;
 
     private SameRecords() {}
@@ -108,7 +109,7 @@ public final class SameRecords {
     /**
      * Whether a producer's batch is the one that the log has from this offset on. The source may have recompressed it or replaced its timestamps.
      *
-     * @return UNKNOWN if a cleaner has removed the records that could tell
+     * @return UNKNOWN if a cleaner has removed the records that could tell, or no difference shows within the size limit
      */
     public static Verdict judgeRetry(ByteBuffer sent, ByteBuffer stored, long firstOffset) {
         try {
@@ -120,24 +121,30 @@ public final class SameRecords {
             if (content(batch.bytes()).equals(content(copy.bytes()))) {
                 return Verdict.SAME;
             }
-            RecordCursor ours = new RecordCursor(batch, RETRY_BYTES_MAX);
-            RecordCursor theirs = new RecordCursor(copy, RETRY_BYTES_MAX);
-            Verdict verdict = Verdict.UNKNOWN;
-            for (long offset = firstOffset; theirs.next(); verdict = Verdict.SAME) {
-                for (; offset <= theirs.offset(); offset++) {
-                    if (!ours.next()) {
-                        return Verdict.OTHER;
-                    }
-                }
-                if (!ours.content().equals(theirs.content())
-                        || (!copy.logAppendTime() && ours.timestamp() != theirs.timestamp())) {
-                    return Verdict.OTHER;
-                }
+            try (RecordStream ours = new RecordStream(batch, RETRY_BYTES_MAX);
+                    RecordStream theirs = new RecordStream(copy, RETRY_BYTES_MAX)) {
+                return judgeRetry(ours, theirs, copy);
             }
-            return verdict;
+        } catch (InflatedTooLarge unread) {
+            return Verdict.UNKNOWN;
         } catch (MalformedRecords invalid) {
             return Verdict.OTHER; // The source has validated the stored batch.
         }
+    }
+
+    private static Verdict judgeRetry(RecordStream ours, RecordStream theirs, BatchView copy) {
+        Verdict verdict = Verdict.UNKNOWN;
+        for (long offset = copy.baseOffset(); theirs.next(); verdict = Verdict.SAME) {
+            for (; offset <= theirs.offset(); offset++) {
+                if (!ours.next()) {
+                    return Verdict.OTHER;
+                }
+            }
+            if ((!copy.logAppendTime() && ours.timestamp() != theirs.timestamp()) || !ours.readsSameContent(theirs)) {
+                return Verdict.OTHER;
+            }
+        }
+        return verdict;
     }
 
     private static Verdict records(BatchView ours, List<BatchView> theirs) {

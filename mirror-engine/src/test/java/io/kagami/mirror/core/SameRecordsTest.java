@@ -2,15 +2,27 @@ package io.kagami.mirror.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
 import io.kagami.log.StartDigest;
 import io.kagami.mirror.core.TailSearch.Verdict;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.CompressionType;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
+import org.apache.kafka.common.record.internal.Records;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class SameRecordsTest {
     private static final SimpleRecord FIRST = record(1, new byte[] {9}, null, "h");
@@ -56,5 +68,64 @@ class SameRecordsTest {
         assertThat(SameRecords.judge(DELETED, batch(6, FIRST))).isEqualTo(Verdict.UNKNOWN);
         assertThat(SameRecords.judge(new StartDigest(6, SameRecords.NO_DIGEST), batch(5, LAST)))
                 .isEqualTo(Verdict.UNKNOWN);
+    }
+
+    @ParameterizedTest
+    @EnumSource(CompressionType.class)
+    void aRetryIsRecognizedAfterRecompressionAndCompaction(CompressionType codec) {
+        SimpleRecord wide = record(1, null, new byte[20_000], "h");
+        ByteBuffer sent = MemoryRecords.withRecords(Compression.of(codec).build(), wide, FIRST, LAST)
+                .buffer();
+
+        assertThat(SameRecords.judgeRetry(sent, stored(wide, FIRST, LAST), 4)).isEqualTo(Verdict.SAME);
+        assertThat(SameRecords.judgeRetry(sent, stored(null, null, LAST), 4)).isEqualTo(Verdict.SAME);
+        assertThat(List.of(
+                        stored(record(1, null, new byte[20_000], "i"), FIRST, LAST),
+                        stored(record(2, null, new byte[20_000], "h"), FIRST, LAST),
+                        stored(null, LAST),
+                        stored(wide, FIRST, LAST, LAST)))
+                .extracting(other -> SameRecords.judgeRetry(sent, other, 4))
+                .containsOnly(Verdict.OTHER);
+    }
+
+    @Test
+    void aMalformedBatchIsNoRetry() {
+        for (int at = DefaultRecordBatch.RECORD_BATCH_OVERHEAD;
+                at < batch(0, LAST).limit();
+                at++) {
+            ByteBuffer sent = batch(0, LAST).limit(at).putInt(Records.SIZE_OFFSET, at - Records.LOG_OVERHEAD);
+
+            assertThat(SameRecords.judgeRetry(sent, stored(LAST), 4)).isEqualTo(Verdict.OTHER);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"100,SAME", "130,UNKNOWN"})
+    void aHighlyCompressedRetryIsComparedInLittleMemory(int mebibytes, Verdict expected) {
+        SimpleRecord[] records = new SimpleRecord[mebibytes];
+        Arrays.fill(records, record(1, null, new byte[1 << 20], "h"));
+        ByteBuffer sent =
+                MemoryRecords.withRecords(Compression.lz4().build(), records).buffer();
+        ByteBuffer stored = stored(records);
+        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        long before = threads.getCurrentThreadAllocatedBytes();
+
+        Verdict verdict = SameRecords.judgeRetry(sent, stored, 4);
+
+        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(8 << 20);
+        assertThat(verdict).isEqualTo(expected);
+    }
+
+    /** A zstd batch at offset 4. A null stands for a record that compaction has removed. */
+    private static ByteBuffer stored(SimpleRecord... records) {
+        try (MemoryRecordsBuilder builder = MemoryRecords.builder(
+                ByteBuffer.allocate(1024), Compression.zstd().build(), TimestampType.CREATE_TIME, 4)) {
+            for (int i = 0; i < records.length; i++) {
+                if (records[i] != null) {
+                    builder.appendWithOffset(4L + i, records[i]);
+                }
+            }
+            return builder.build().buffer();
+        }
     }
 }

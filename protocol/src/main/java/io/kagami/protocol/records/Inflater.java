@@ -49,17 +49,22 @@ final class Inflater {
         return size;
     }
 
-    private static <T> T read(BatchView batch, ByteBuffer payload, int bytesMax, Reader<T> reader) {
+    /** @param bytesMax limits only a snappy chunk; the caller limits what it reads */
+    static InputStream open(BatchView batch, ByteBuffer payload, int bytesMax) {
         Codec codec = batch.codec();
         if (codec == Codec.SNAPPY) {
             // its decoder allocates what a chunk declares before it reads the chunk
             checkSnappy(batch, payload.duplicate(), bytesMax);
         }
-        try (InputStream in =
-                codec.compression().wrapForInput(payload.duplicate(), batch.magic(), BufferSupplier.NO_CACHING)) {
+        return codec.compression().wrapForInput(payload.duplicate(), batch.magic(), BufferSupplier.NO_CACHING);
+    }
+
+    private static <T> T read(BatchView batch, ByteBuffer payload, int bytesMax, Reader<T> reader) {
+        try (InputStream in = open(batch, payload, bytesMax)) {
             return reader.read(in);
         } catch (IOException | KafkaException | IllegalArgumentException e) {
-            throw new MalformedRecords(batch + " cannot be decompressed as " + codec + ": " + e.getMessage(), e);
+            throw new MalformedRecords(
+                    batch + " cannot be decompressed as " + batch.codec() + ": " + e.getMessage(), e);
         }
     }
 

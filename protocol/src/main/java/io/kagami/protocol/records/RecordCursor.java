@@ -47,7 +47,7 @@ public final class RecordCursor {
                 && payload(one.bytes()).equals(payload(other.bytes()));
     }
 
-    private static ByteBuffer payload(ByteBuffer batch) {
+    static ByteBuffer payload(ByteBuffer batch) {
         return batch.slice(BatchRecords.HEADER_BYTES, batch.limit() - BatchRecords.HEADER_BYTES);
     }
 
