@@ -577,6 +577,9 @@ public final class FileLogDirectory implements LogDirectory {
 
     private void reopen(PartitionLog old, long nowMs) {
         LogName name = old.name();
+        if (old instanceof SegmentedLog failed) {
+            failed.awaitFlush(); // It could write a snapshot of batches that the recovery truncates.
+        }
         synchronized (monitor(name)) {
             if (closed.get() || logs.get(name) != old) {
                 return;

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The threads {@code flush-N} of one data directory, which wait for its disk so that no other thread has to. All who ask for the same log
- * while one force of it runs are served by the next one together. Bounded by the number of logs: each waits here once at most.
+ * while one force of it runs are served by the next one together. Bounded by the number of logs: each has at most one force and one task here.
  */
 final class FlushLoop implements AutoCloseable {
     /** Forces of different files that are under way together share the commits of the file system's journal. */
@@ -47,6 +47,15 @@ final class FlushLoop implements AutoCloseable {
         }
         submit(log);
         return asked;
+    }
+
+    /** Skips the task if the directory is being closed. */
+    CompletableFuture<Void> run(Runnable task) {
+        try {
+            return CompletableFuture.runAsync(task, threads);
+        } catch (RejectedExecutionException closed) {
+            return CompletableFuture.completedFuture(null);
+        }
     }
 
     private void submit(PartitionLog log) {

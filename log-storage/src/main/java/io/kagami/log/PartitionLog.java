@@ -259,6 +259,14 @@ public interface PartitionLog {
      */
     CompletionStage<Void> forceSoon();
 
+    /**
+     * Flushes the pending producer snapshots on another thread, so that a deletion of segments need not wait for the disk. A snapshot that
+     * cannot be written stays pending, and the deletion tries it again. Empty if none is pending.
+     */
+    default Optional<CompletionStage<Void>> flushSnapshots() {
+        return Optional.empty();
+    }
+
     /** Whether {@code flush.messages} wants what was appended on disk before it is answered. */
     boolean flushDue();
 

@@ -145,6 +145,20 @@ final class ProducerSnapshots {
         }
     }
 
+    /** As {@link #write}, unless the snapshot at this offset and all earlier ones are durable. */
+    void writeUnlessDurable(long offset) throws IOException {
+        synchronized (filesLock) {
+            Map.Entry<Long, ByteBuffer> pending = first();
+            if (pending != null && (pending.getKey() <= offset || !files.contains(offset))) {
+                write();
+            }
+        }
+    }
+
+    boolean hasPending() {
+        return first() != null;
+    }
+
     private Map.Entry<Long, ByteBuffer> first() {
         synchronized (taken) {
             return taken.firstEntry();

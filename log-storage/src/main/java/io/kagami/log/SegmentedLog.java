@@ -37,6 +37,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -77,6 +78,7 @@ final class SegmentedLog implements PartitionLog {
     private final Fence fence;
     private volatile long forcedMs;
     private FlushLoop flusher;
+    private CompletableFuture<Void> snapshotFlush = CompletableFuture.completedFuture(null);
     private Consumer<PartitionLog> onChanged;
     private boolean released;
     private volatile boolean moved;
@@ -667,7 +669,7 @@ final class SegmentedLog implements PartitionLog {
         }
         try {
             // what the dropped batches said of their producers is nowhere else
-            snapshots.write();
+            snapshots.writeUnlessDurable(chain.list().get(0).baseOffset());
             boolean evicted = startOffset < eviction.stored().endOffset();
             chain.delete(
                     dropped,
@@ -902,6 +904,29 @@ final class SegmentedLog implements PartitionLog {
     @Override
     public CompletionStage<Void> forceSoon() {
         return flusher.force(this);
+    }
+
+    @Override
+    public Optional<CompletionStage<Void>> flushSnapshots() {
+        if (!snapshots.hasPending()) {
+            return Optional.empty();
+        }
+        if (snapshotFlush.isDone()) {
+            snapshotFlush = flusher.run(this::writeSnapshots);
+        }
+        return Optional.of(snapshotFlush);
+    }
+
+    private void writeSnapshots() {
+        synchronized (recovery) { // The directory must not be renamed meanwhile.
+            try {
+                if (!offline()) {
+                    snapshots.write();
+                }
+            } catch (IOException e) {
+                LOG.warn("The producer snapshots of {} cannot be stored now: {}", name, FileReason.of(e));
+            }
+        }
     }
 
     /** Whether {@code flush.ms} is over for something that was appended. Any thread. */

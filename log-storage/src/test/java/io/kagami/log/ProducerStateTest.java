@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -33,17 +34,19 @@ class ProducerStateTest {
     @TempDir
     Path root;
 
+    private final FaultyDisk disk = new FaultyDisk();
     private FileLogDirectory directory;
     private SegmentedLog log;
 
     @AfterEach
     void close() {
+        disk.released.countDown();
         directory.close();
     }
 
     private void open() {
-        directory = FileLogDirectory.open(
-                new FileDisk(), root, name -> OPTIONS, InstantSource.fixed(Instant.ofEpochMilli(2_000)));
+        directory =
+                FileLogDirectory.open(disk, root, name -> OPTIONS, InstantSource.fixed(Instant.ofEpochMilli(2_000)));
         log = (SegmentedLog) directory.get(NAME).orElseGet(() -> directory.create(NAME, new UUID(3, 4), OPTIONS));
     }
 
@@ -354,5 +357,78 @@ class ProducerStateTest {
             slice.get().close();
         }
         return table;
+    }
+
+    private CompletableFuture<Void> flushSnapshots() {
+        return log.flushSnapshots().orElseThrow().toCompletableFuture();
+    }
+
+    private CompletableFuture<Void> hangInSnapshotFlush() throws InterruptedException {
+        disk.hanging = (op, path) -> op == FaultyDisk.Op.FORCE;
+        CompletableFuture<Void> flush = flushSnapshots();
+        disk.hung.await();
+        disk.hanging = (op, path) -> false;
+        return flush;
+    }
+
+    @Test
+    void appendsAndRollsContinueWhileSnapshotsAreFlushed() throws Exception {
+        open();
+        fill(20);
+        CompletableFuture<Void> flush = hangInSnapshotFlush();
+        fill(40);
+        assertThat(flushSnapshots()).isSameAs(flush).isNotDone();
+        disk.released.countDown();
+        flush.join();
+        assertThat(log.flushSnapshots()).isEmpty();
+        assertThat(snapshots()).contains(log.chain().active().baseOffset());
+    }
+
+    @Test
+    void aDeletionNeedsNoFlushIfTheSnapshotOfItsFirstSegmentIsDurable() throws IOException {
+        open();
+        fill(20);
+        long base = log.chain().active().baseOffset();
+        flushSnapshots().join();
+        fill(40);
+        log.advanceStart(base);
+        assertThat(snapshots()).containsExactly(base);
+        log.advanceStart(39);
+        assertThat(snapshots()).containsExactly(log.chain().active().baseOffset());
+    }
+
+    @Test
+    void noSegmentIsDeletedAfterAFailedSnapshotFlush() {
+        open();
+        fill(20);
+        disk.broken = (op, path) -> op == FaultyDisk.Op.FORCE;
+        flushSnapshots().join();
+        assertThat(log.offline()).isFalse();
+        assertThatThrownBy(() -> log.advanceStart(19)).isInstanceOf(StorageFault.class);
+        assertThat(FileNames.of(root.resolve(NAME.toString()), 0, FileNames.LOG))
+                .exists();
+        disk.broken = (op, path) -> false;
+    }
+
+    @Test
+    void anOfflineLogIsReopenedOnlyAfterItsSnapshotFlush() throws Exception {
+        open();
+        fill(20);
+        CompletableFuture<Void> flush = hangInSnapshotFlush();
+        log.fence(new StorageFault("injected", null));
+        log.retire();
+        Thread healer = new Thread(() -> {
+            directory.heal(0);
+            directory.heal(3_600_000);
+        });
+        healer.start();
+        while (healer.isAlive() && healer.getState() != Thread.State.BLOCKED) {
+            healer.join(1);
+        }
+        assertThat(directory.get(NAME)).containsSame(log);
+        disk.released.countDown();
+        flush.join();
+        healer.join();
+        assertThat(directory.get(NAME).orElseThrow().offline()).isFalse();
     }
 }

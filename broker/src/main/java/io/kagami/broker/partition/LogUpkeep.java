@@ -65,7 +65,7 @@ public final class LogUpkeep {
         for (LocalPartition each : partitions) {
             // A follower of a mirror partition only follows its leader's log start.
             if (each.tenure() != Partition.NOT_LEADER || each.mode() != Mode.MIRRORED) {
-                each.queueUpkeep(log -> each.remover().retain(nowMs));
+                each.queueUpkeep(log -> each.remover().retainAfterFlush(nowMs));
             }
         }
     }

@@ -28,6 +28,7 @@ import io.kagami.mirror.core.config.HeldRecords;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.PolicyViolationException;
@@ -213,6 +214,20 @@ public final class RecordRemover {
         long from = partition.view().localStartOffset();
         partition.log().evictBelow(Math.min(offset, bound(Reason.EVICTION)));
         report(Level.DEBUG, Reason.EVICTION, new Extent(from, partition.view().localStartOffset()));
+    }
+
+    /** As {@link #retain}, but the loop serves its partitions while the producer snapshots are flushed. */
+    void retainAfterFlush(long nowMs) {
+        PartitionLog log = partition.log();
+        // Planning an evicted range can need the bucket, and its eviction has flushed the snapshot.
+        boolean due = log.view().evicted().isEmpty()
+                && log.retainedFrom(nowMs, bound(Reason.RETENTION)) > log.view().startOffset();
+        Optional<CompletionStage<Void>> flush = due ? log.flushSnapshots() : Optional.empty();
+        if (flush.isPresent()) {
+            flush.get().whenComplete((flushed, failure) -> partition.queueUpkeep(current -> retain(nowMs)));
+        } else {
+            retain(nowMs);
+        }
     }
 
     /** Deletes the chunks and segments that are too old or too many. */

@@ -39,6 +39,7 @@ import io.kagami.log.clean.Compactor;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.core.Removal;
 import io.kagami.log.core.Removal.Reason;
+import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskSpace;
 import io.kagami.log.disk.DiskWatch;
 import io.kagami.log.disk.FileDisk;
@@ -50,6 +51,8 @@ import io.kagami.mirror.core.cut.CutHold;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.protocol.status.FrozenMark;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -63,6 +66,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
@@ -91,6 +95,7 @@ class RecordRemoverTest {
             new PartitionLoops(1, new DiskWatch(List.of(), System::nanoTime), (what, failure) -> fatal.set(failure));
     private final Logger logger = (Logger) LoggerFactory.getLogger(RecordRemover.class);
     private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
+    private volatile CompletableFuture<Void> snapshotGate = CompletableFuture.completedFuture(null);
     private volatile long freeBytes = 1 << 30;
     private final DiskSpace space = new DiskSpace(
             Path.of("data"), () -> new DiskSpace.Measurement(freeBytes, 1 << 30), () -> 1 << 20, () -> {});
@@ -105,7 +110,7 @@ class RecordRemoverTest {
     /** @param mirror null for an ordinary topic */
     private void start(String mirror, Integer... replicas) {
         logs = LogDirectories.open(
-                new FileDisk(FileDisk.filesMax(), path -> space),
+                withGatedSnapshots(new FileDisk(FileDisk.filesMax(), path -> space)),
                 List.of(directory),
                 name -> OPTIONS,
                 InstantSource.fixed(Instant.EPOCH),
@@ -139,6 +144,20 @@ class RecordRemoverTest {
         lines.start();
         logger.setLevel(Level.DEBUG);
         logger.addAppender(lines);
+    }
+
+    private Disk withGatedSnapshots(Disk disk) {
+        return (Disk) Proxy.newProxyInstance(
+                Disk.class.getClassLoader(), new Class<?>[] {Disk.class}, (self, method, args) -> {
+                    if (method.getName().equals("rename") && args[1].toString().endsWith(".snapshot")) {
+                        snapshotGate.get(30, TimeUnit.SECONDS);
+                    }
+                    try {
+                        return method.invoke(disk, args);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
     }
 
     @AfterEach
@@ -474,5 +493,22 @@ class RecordRemoverTest {
         RecordRemover.detach(logs, name, Reason.STRAY);
         logs.disposeDetached();
         assertThat(directory).isDirectoryContaining("glob:**/unknown-0*-stray");
+    }
+
+    @Test
+    void retentionLeavesTheLoopDuringItsFlushAndThenObeysNewHolds() throws InterruptedException {
+        start("m", 1);
+        table.cleaning().allow(TOPIC, OPTIONS);
+        table.upkeep().phases((topic, number) -> Phase.MIRRORING);
+        snapshotGate = new CompletableFuture<>();
+        table.upkeep().retain(LATER_MS);
+        run(() -> assertLog(0, 6));
+
+        table.cleaning().hold("m", Map.of(TOPIC, List.of(new CutHold(2, 2, 2))));
+        snapshotGate.complete(null);
+        for (int i = 0; i < 3_000 && partition.view().startOffset() == 0; i++) {
+            Thread.sleep(10);
+        }
+        run(() -> assertLog(2, 6));
     }
 }
