@@ -189,6 +189,27 @@ class MicroRaftTrapsTest {
     }
 
     @Test
+    void aLargerStateKeepsItsSnapshotThresholdAfterARestart() {
+        cluster.limits = RaftConfig.Limits.DEFAULT;
+        Host host = cluster.found(1);
+        // The snapshot at this index has 160 kB, so the next one is due after 1.28 MB.
+        while (host.machine.lastIndex < cluster.limits.snapshotEntries()) {
+            Stream.generate(host::propose).limit(1_000).toList().forEach(cluster::await);
+        }
+        host.crash();
+        host.start();
+        cluster.awaitLeader();
+        List<Integer> snapshots = new ArrayList<>();
+        host.machine.onSnapshot = () -> snapshots.add(host.id);
+        commit(host, 12, 100_000);
+        cluster.run(100);
+        assertThat(snapshots).isEmpty();
+        commit(host, 1, 100_000);
+        cluster.run(100);
+        assertThat(snapshots).hasSize(1);
+    }
+
+    @Test
     void aVoterWithTheLongerLogAndOneWithTheHigherTermElectALeader() {
         Host old = cluster.found(3);
         cluster.run(1000);

@@ -89,6 +89,10 @@ class StaleNodeTest {
             assertThat(result.err()).isNotEmpty();
             assertThat(world.operator.cli("mirrors", "receipt", "unknown").err())
                     .containsOnlyOnce(result.err());
+            assertThat(world.operator
+                            .cli("mirrors", "verify", "m", "--topics", "t0")
+                            .err())
+                    .containsOnlyOnce(result.err());
         });
     }
 }

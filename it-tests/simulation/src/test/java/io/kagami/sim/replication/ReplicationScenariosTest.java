@@ -13,6 +13,8 @@ import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.fault.Health;
 import io.kagami.sim.net.Network;
+import io.kagami.sim.replication.Write.Transaction;
+import io.kagami.sim.replication.Write.Transaction.State;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
 import java.time.Duration;
@@ -205,5 +207,56 @@ class ReplicationScenariosTest {
             world.nodes().forEach(node -> node.data().repair());
             world.await(WAIT_MS, () -> member.progressedSince(repairedMs), member::lastFailure);
         });
+    }
+
+    /** The next coordinator writes the commit marker again, which must not commit the producer's next transaction. */
+    @Test
+    void aCommitIsAcknowledgedBeforeItsCompletionRecordAndSurvivesItsLoss() {
+        simulate(3, () -> {
+            History history = new History(PARTITION, false, false, () -> false);
+            TransactionalProducer producer = new TransactionalProducer(world, "txn", List.of(history));
+            Transaction committed = new Transaction(State.OPEN);
+            untilDone(producer, producer::initialize);
+            Health.awaitRecovery(world);
+            producer.write(history, committed);
+            long marker = history.knownEnd();
+            Node coordinator = world.node(producer.findCoordinator());
+            List<Node> followers = world.nodes().stream()
+                    .filter(node -> !node.equals(coordinator))
+                    .toList();
+            followers.forEach(node -> node.data()
+                    .under(Topic.TRANSACTION_STATE_TOPIC_NAME)
+                    .hang(call -> call == DiskCall.WRITE && endOffset(node) > marker));
+
+            long sentMs = world.scheduler().nowMs();
+            producer.end(committed, true);
+            assertThat(world.scheduler().nowMs() - sentMs).isLessThan(200);
+
+            world.nodes().forEach(Node::kill);
+            coordinator.data().wipe();
+            followers.forEach(node -> node.data().repair());
+            world.nodes().forEach(Node::start);
+            Transaction aborted = new Transaction(State.OPEN);
+            Health.awaitRecovery(world);
+            world.await(WAIT_MS, () -> endOffset(followers.get(0)) == marker + 2, () -> "No second marker");
+            untilDone(producer, producer::findCoordinator);
+            producer.write(history, aborted);
+            producer.end(aborted, false);
+
+            assertThat(records.consume(PARTITION, 0, history.knownEnd()))
+                    .hasSize((int) marker)
+                    .allMatch(record -> record.offset() < marker);
+        });
+    }
+
+    private static void untilDone(Workload workload, Runnable requests) {
+        workload.client.retry(WAIT_MS, () -> {
+            requests.run();
+            return true;
+        });
+    }
+
+    private static long endOffset(Node node) {
+        return node.partitions().replica("t", 0).orElseThrow().view().endOffset();
     }
 }

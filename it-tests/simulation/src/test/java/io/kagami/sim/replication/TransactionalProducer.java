@@ -61,8 +61,13 @@ final class TransactionalProducer extends Workload {
         }
     }
 
-    private void initialize() {
+    int findCoordinator() {
         coordinator = client.coordinator(TRANSACTION_KEY, id);
+        return coordinator;
+    }
+
+    void initialize() {
+        findCoordinator();
         InitProducerIdRequestData request =
                 new InitProducerIdRequestData().setTransactionalId(id).setTransactionTimeoutMs(TIMEOUT_MS);
         InitProducerIdResponseData response = client.send(coordinator, request, InitProducerIdResponseData.class);
@@ -71,7 +76,7 @@ final class TransactionalProducer extends Workload {
         sequences.clear();
     }
 
-    private void write(History history, Transaction transaction) {
+    void write(History history, Transaction transaction) {
         TopicPartition partition = history.partition;
         AddPartitionsToTxnRequestData request = new AddPartitionsToTxnRequestData()
                 .setV3AndBelowTransactionalId(id)
@@ -102,7 +107,7 @@ final class TransactionalProducer extends Workload {
         }
     }
 
-    private void end(Transaction transaction, boolean commit) {
+    void end(Transaction transaction, boolean commit) {
         if (transaction.state == State.OPEN) {
             transaction.state = commit ? State.COMMITTING : State.ABORTED;
         }
