@@ -2,6 +2,7 @@ package io.kagami.broker.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -496,7 +497,7 @@ class RecordRemoverTest {
     }
 
     @Test
-    void retentionLeavesTheLoopDuringItsFlushAndThenObeysNewHolds() throws InterruptedException {
+    void retentionLeavesTheLoopDuringItsFlushAndThenObeysNewHolds() {
         start("m", 1);
         table.cleaning().allow(TOPIC, OPTIONS);
         table.upkeep().phases((topic, number) -> Phase.MIRRORING);
@@ -506,9 +507,7 @@ class RecordRemoverTest {
 
         table.cleaning().hold("m", Map.of(TOPIC, List.of(new CutHold(2, 2, 2))));
         snapshotGate.complete(null);
-        for (int i = 0; i < 3_000 && partition.view().startOffset() == 0; i++) {
-            Thread.sleep(10);
-        }
+        await().atMost(30, TimeUnit.SECONDS).until(() -> partition.view().startOffset() > 0);
         run(() -> assertLog(2, 6));
     }
 }
