@@ -57,7 +57,7 @@ public enum Feature {
         this.metadataVersion = metadataVersion;
     }
 
-    /** The first one that has the feature. Metadata versions 5, 6 and 7 belong to format versions 7, 8 and 9. */
+    /** The first one that has the feature. Metadata versions 5 to 8 belong to format versions 7 to 10. */
     public int metadataVersion() {
         return metadataVersion;
     }

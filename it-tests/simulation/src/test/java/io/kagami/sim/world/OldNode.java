@@ -1,9 +1,10 @@
 package io.kagami.sim.world;
 
+import io.kagami.mirror.core.Feature;
 import io.kagami.sim.runtime.Probe;
 import java.util.concurrent.CompletableFuture;
 
-/** Lets one node register the previous metadata version until it restarts. That runs the feature gates, but not the code of the previous release. */
+/** Lets one node register the metadata version of format 8 until it restarts. That runs the gates of all later features, but not the code of that release. */
 public final class OldNode {
     private final World world;
     private final CompletableFuture<Void> registered = new CompletableFuture<>();
@@ -26,8 +27,8 @@ public final class OldNode {
                 .filter(each -> each.process() == world.scheduler().process())
                 .findAny()
                 .orElseThrow();
-        world.note(node, "has the previous metadata version");
-        return current - 1;
+        world.note(node, "has an earlier metadata version");
+        return Feature.FORMAT_8.metadataVersion();
     }
 
     public Node node() {
