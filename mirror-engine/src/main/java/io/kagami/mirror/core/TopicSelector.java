@@ -1,6 +1,8 @@
 package io.kagami.mirror.core;
 
+import io.kagami.protocol.status.CommandText;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 
 /** Include and exclude patterns over topic names: full matches, in time linear in the name; exclude wins. */
@@ -83,6 +85,11 @@ public final class TopicSelector {
             }
         }
         return null;
+    }
+
+    /** Whether a word is the topic's name, either plain or escaped as in a suggested command. */
+    public static boolean isNamed(Collection<String> words, String topic) {
+        return (words.contains(topic) && !topic.equals(ALL)) || words.contains(CommandText.onlyMatching(topic));
     }
 
     /** Whether a word of a command can only be a topic name: no character that Kafka forbids in names. */

@@ -11,6 +11,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -101,6 +102,12 @@ public interface LocalCluster {
 
     /** Whether the topic exists and is mirrored or pushed, or has been mirrored, even by a mirror that is deleted. */
     boolean wasCopied(String topic);
+
+    /** The metadata index at which a client created the topic; empty if it does not exist, or has ever been mirrored. */
+    OptionalLong localCreationIndex(String topic);
+
+    /** By mirror; without those that have never reached their source. */
+    Map<String, String> sourceClusterIds();
 
     Collection<LocalTopic> topicsOf(String mirror);
 

@@ -143,6 +143,11 @@ public enum Remedy {
             "Import them, create them with `kagami users create ...`, or list them in the mirror's logins.exclude"),
     DELETE_CREDENTIALS(
             "List those that are intended in the mirror's logins.exclude. An import with --prune or the users command revokes the others"),
+    CHOOSE_CREDENTIALS(
+            "If both clusters have the same passwords, prove that with --as, or list the users in the mirror's logins.exclude",
+            new Destructive(
+                    "If the other import was a mistake, import this source's users with --replace and their names",
+                    "locks out the clients of the other cluster")),
     OFFER_LOGIN(
             "Set listeners, sasl.enabled.mechanisms and ssl.client.auth on every node. If the clients will get other configs, set the mirror's logins.exclude to their names or to .*"),
     ADD_LOGIN(
@@ -304,6 +309,11 @@ public enum Remedy {
     END_FORWARDING(
             "Move its producers back to the source, then run `kagami mirrors forward NAME --topics TOPICS --off`",
             "forward NAME --topics TOPICS --off"),
+    EXCLUDE_OTHER_TOPIC(
+            "Leave it out with --exclude",
+            new Destructive(
+                    "If the target's topic is obsolete, push this one by its name with --recreate",
+                    "deletes the target's topic and leaves its own records only in salvage files")),
     RECREATE_TARGET(
             "Check that this cluster has the copy to keep, and stop the writers on the target",
             new Destructive(

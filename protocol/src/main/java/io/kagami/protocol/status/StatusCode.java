@@ -409,6 +409,8 @@ public enum StatusCode {
     EXTRA_CREDENTIALS(
             "these SCRAM users can log in, although the source has deleted them or never had them: {principals}",
             Remedy.DELETE_CREDENTIALS),
+    CREDENTIALS_OF_OTHER_CLUSTER(
+            "the passwords of {principals} were imported from another cluster, {clusterId}", Remedy.CHOOSE_CREDENTIALS),
     LOGIN_NOT_OFFERED(
             "no listener< of node {nodes}> offers {methods}, which the source does<, for {principals}>",
             Remedy.OFFER_LOGIN),
@@ -470,7 +472,7 @@ public enum StatusCode {
     TOPICS_UNREADABLE("the source's topics cannot be read: {reason}"),
     NO_ACTIVE_TOPIC("no topic is being mirrored"),
     TOPIC_IS_NEW("it is new on the source, and is started at the next metadata refresh"),
-    TOPIC_NAME_TAKEN("a destination topic outside this mirror has the same name"),
+    TOPIC_NAME_TAKEN("a destination topic outside this mirror has the same name<; it was {origin}>"),
     TOPIC_NOT_STARTED("mirroring could not be started: {reason}"),
     TOPICS_STOPPED("stopped, so newer records on the source are not mirrored", Remedy.RESTORE_OR_EXCLUDE),
     STOPPED_SOURCE_GROWS("stopped, but the source has received further records", Remedy.RESTORE_OR_EXCLUDE),
@@ -811,6 +813,7 @@ public enum StatusCode {
     // The plan of a push
     PUSH_CREATES(
             "the topic is created on the target (partitions: {partitions}, replication factor: {replicas})< with {configs}>"),
+    PUSH_ORIGIN("this cluster's topic has not come from the target, but was {origin}"),
     PUSH_RECREATES(
             "the target's own records are salvaged, and then its topic is deleted and created again, because {reason}"),
     PUSH_SALVAGED_EARLIER(
@@ -868,6 +871,9 @@ public enum StatusCode {
     PUSH_ACTIVE_WRITERS(
             "producers are still writing to the target's partition {partitions}< (producer IDs {producers})>",
             Remedy.STOP_WRITERS),
+    PUSH_OTHER_TOPIC(
+            "the target uses this name for a topic of its own, and this cluster's topic was {origin}",
+            Remedy.EXCLUDE_OTHER_TOPIC),
     PUSH_TAIL(
             "the target has a tail that this cluster never had, in partition {partitions}< ({detail})>",
             Remedy.RECREATE_TARGET),

@@ -26,6 +26,7 @@ import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.partition.core.FullDisks;
 import io.kagami.log.core.ProducerIdRange;
+import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Forwarding;
@@ -49,6 +50,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -56,6 +58,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -120,10 +123,24 @@ public final class ClusterMetadataPort implements LocalCluster {
     @Override
     public boolean wasCopied(String name) {
         TopicImage topic = cluster.image().topics().get(name);
-        return topic != null
-                && (topic.mirror() != null
-                        || topic.push() != null
-                        || topic.partition(0).mirroring().releasedAtMs() >= 0);
+        return topic != null && (wasMirrored(topic) || topic.push() != null);
+    }
+
+    private static boolean wasMirrored(TopicImage topic) {
+        return topic.mirror() != null || topic.partition(0).mirroring().releasedAtMs() >= 0;
+    }
+
+    @Override
+    public OptionalLong localCreationIndex(String name) {
+        TopicImage topic = cluster.image().topics().get(name);
+        return topic == null || wasMirrored(topic) ? OptionalLong.empty() : OptionalLong.of(topic.incarnation());
+    }
+
+    @Override
+    public Map<String, String> sourceClusterIds() {
+        return cluster.image().mirrors().values().stream()
+                .filter(mirror -> mirror.sourceClusterId() != null)
+                .collect(Collectors.toMap(MirrorSpec::name, MirrorSpec::sourceClusterId));
     }
 
     @Override

@@ -9,7 +9,6 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.protocol.MirrorMessages.TopicResult;
-import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -31,10 +30,9 @@ public record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused,
         return topics.stream().map(LocalTopic::name).toList();
     }
 
-    /** Whether a word is the topic's name, either plain or escaped as in a suggested command. */
+    /** See {@link TopicSelector#isNamed}. */
     public static boolean isNamed(List<String> words, String topic) {
-        return (words.contains(topic) && !topic.equals(TopicSelector.ALL))
-                || words.contains(CommandText.onlyMatching(topic));
+        return TopicSelector.isNamed(words, topic);
     }
 
     public static TopicSelection of(MirrorContext mirror, List<String> words, List<String> exclude) {
