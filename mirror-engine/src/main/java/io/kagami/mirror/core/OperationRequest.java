@@ -1,6 +1,7 @@
 package io.kagami.mirror.core;
 
 import io.kagami.protocol.status.MirrorOperation;
+import java.util.List;
 import java.util.Set;
 
 /**
@@ -23,6 +24,26 @@ public record OperationRequest(
         return selection.permits().contains(Permit.DRAIN)
                 ? new OperationRequest(id, MirrorOperation.Kind.DRAIN, selection, timeoutMs)
                 : new OperationRequest(id, MirrorOperation.Kind.STOP, selection, 0);
+    }
+
+    /**
+     * A push or a handover, whose patterns the receiving broker has resolved. Its selection therefore needs no exclusions, and that field is reused.
+     *
+     * @param unnamed the topics from outside the mirror that only a pattern has selected
+     */
+    public static OperationRequest resolved(
+            String id,
+            MirrorOperation.Kind kind,
+            List<String> topics,
+            List<String> unnamed,
+            Set<Permit> permits,
+            long timeoutMs) {
+        return new OperationRequest(id, kind, new TopicRequest(topics, unnamed, permits), timeoutMs);
+    }
+
+    /** See {@link #resolved}. */
+    public Set<String> unnamedTopics() {
+        return Set.copyOf(selection.exclude());
     }
 
     public OperationRequest withOffsetGap(long offsets) {

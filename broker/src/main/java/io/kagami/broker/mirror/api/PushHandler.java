@@ -10,7 +10,6 @@ import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StopRequest;
-import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.RoleRules;
@@ -94,10 +93,24 @@ public final class PushHandler {
                                     name, access, kind == Kind.PUSH ? AclOperation.READ : AclOperation.ALTER));
                             return coordinators.run(
                                     request.mirror(),
-                                    new OperationRequest(
-                                            id, kind, new TopicRequest(names, List.of(), permits), timeoutMs));
+                                    OperationRequest.resolved(
+                                            id,
+                                            kind,
+                                            names,
+                                            starts ? unnamed(request, names, image) : List.of(),
+                                            permits,
+                                            timeoutMs));
                         },
                         InspectionHandler.SELECTION);
+    }
+
+    /** The selected topics from outside the mirror that the request does not name. */
+    private static List<String> unnamed(MirrorTopicsRequest request, List<String> selected, ClusterImage image) {
+        Set<String> words = Set.copyOf(request.topics());
+        return selected.stream()
+                .filter(name -> !TopicSelector.isNamed(words, name))
+                .filter(name -> !image.topicsOf(request.mirror()).containsKey(name))
+                .toList();
     }
 
     /** A pattern may match other topics when its request is repeated, but a name cannot. */

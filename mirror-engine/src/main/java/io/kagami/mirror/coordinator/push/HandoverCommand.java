@@ -95,6 +95,10 @@ final class HandoverCommand implements Runnable {
         }
         if (topic != null && !verdict.isUnchanged()) {
             open.add(topic);
+            mirror.cluster()
+                    .topic(name)
+                    .flatMap(local -> new OriginCheck(peers, local, true).notice())
+                    .ifPresent(notices.get(name)::add);
             operation
                     .expiry(name)
                     .or(() -> obstacle(topic, verdict).map(cause -> PushResults.refused(name, cause)))

@@ -38,6 +38,7 @@ final class PushCommand implements Runnable {
     private final PushStages stages;
     private final Operation operation;
     private final TopicRequest request;
+    private final Set<String> unnamed;
     private int done;
     private boolean salvageReported;
 
@@ -47,6 +48,7 @@ final class PushCommand implements Runnable {
         this.stages = stages;
         this.operation = operation;
         this.request = operation.request().selection();
+        this.unnamed = operation.request().unnamedTopics();
     }
 
     @Override
@@ -190,7 +192,7 @@ final class PushCommand implements Runnable {
             // The mirror would not copy it back after the handover.
             throw new Halt(StatusCode.EXCLUDED_BY_RULE.of(rule));
         }
-        return new PushStart(peers, operation, local).run();
+        return new PushStart(peers, operation, local, !unnamed.contains(local.name())).run();
     }
 
     private CompletableFuture<TopicResult> end(String name) {

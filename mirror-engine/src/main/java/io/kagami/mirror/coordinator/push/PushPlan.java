@@ -79,6 +79,7 @@ final class PushPlan {
     private Readers readers = Readers.NONE;
     private List<TargetLog> logs = List.of();
     private List<Survey> surveys;
+    private boolean continues;
     private boolean recreates;
     private Recreation saved;
 
@@ -100,10 +101,16 @@ final class PushPlan {
     }
 
     static CompletableFuture<PushPlan> of(
-            PushPeers peers, LocalTopic local, Topic target, boolean mayRecreate, boolean acceptsConfigs) {
+            PushPeers peers,
+            LocalTopic local,
+            Topic target,
+            boolean mayRecreate,
+            boolean acceptsConfigs,
+            OriginCheck origin) {
         PushPlan plan = new PushPlan(peers, local, target, mayRecreate, acceptsConfigs);
         return plan.inspect()
-                .thenCompose(inspected -> peers.topics().mayWriteMarkers(local.name()))
+                .thenCompose(inspected -> plan.checkOrigin(origin))
+                .thenCompose(checked -> peers.topics().mayWriteMarkers(local.name()))
                 .thenApply(markers -> {
                     List<AclOperation> missing = plan.needed.stream()
                             .filter(operation -> !target.allows(operation))
@@ -136,6 +143,32 @@ final class PushPlan {
                     });
         }
         return completedFuture(null);
+    }
+
+    /** The refusal of an unrelated topic replaces all other findings, whose remedies would prepare its deletion. */
+    private CompletableFuture<Void> checkOrigin(OriginCheck origin) {
+        CompletableFuture<Optional<Notice>> found = mayBeUnrelated()
+                ? origin.ofConflict(target.id(), isRefused() && !mayRecreate)
+                : completedFuture(origin.notice());
+        return found.thenAccept(finding -> finding.ifPresent(notice -> {
+            if (notice.is(StatusCode.PUSH_OTHER_TOPIC)) {
+                refusals.clear();
+                notices.clear();
+                needed.clear();
+                refusals.add(notice);
+            } else {
+                notices.add(0, notice);
+            }
+        }));
+    }
+
+    /** Whether the target's topic is in use, and neither a push nor equal records show that it is a copy. All its records may have expired. */
+    private boolean mayBeUnrelated() {
+        boolean unproven = logs.stream().anyMatch(log -> log.endOffset() > 0)
+                && (!continues || logs.stream().allMatch(TargetLog::isEmpty));
+        return earlier.isEmpty()
+                && interrupted.isEmpty()
+                && (unproven || recreates || target.partitions() > local.partitions());
     }
 
     private CompletableFuture<Void> inspectNew() {
@@ -360,6 +393,7 @@ final class PushPlan {
     }
 
     private CompletableFuture<Void> keep() {
+        continues = true;
         PushResults.naming(StatusCode.PUSH_HISTORY_DELETED, partitionsWhere(Survey::lacksHistory))
                 .forEach(notices::add);
         if (target.partitions() < local.partitions()) {

@@ -35,8 +35,10 @@ import org.apache.kafka.common.protocol.Errors;
  * Plans the push of one topic, prepares the target and stores the push. A successor repeats it from the beginning, and plans with what it finds
  * and with the stored {@link Recreation}.
  * Used on the mirror's loop only.
+ *
+ * @param named whether the command names the topic, instead of selecting it by a pattern
  */
-record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
+record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean named) {
     CompletableFuture<TopicResult> run() {
         boolean recreate = operation.request().selection().permits().contains(Permit.RECREATE);
         PushedTopic running = peers.mirror().pushed(local.name()).orElse(null);
@@ -62,7 +64,7 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
     private CompletableFuture<TopicResult> plan(boolean recreate) {
         return retry(() -> peers.topics()
                         .describe(local.name())
-                        .thenCompose(target -> PushPlan.of(peers, local, target, recreate, acceptsConfigs())))
+                        .thenCompose(target -> plan(target, recreate, acceptsConfigs())))
                 .thenCompose(plan -> {
                     if (plan.isRefused() || operation.request().isDryRun()) {
                         return completedFuture(plan.result());
@@ -79,6 +81,10 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
                                     .thenCompose(paused -> peers.awaitRelease(local.name()))
                                     .thenCompose(released -> plan(recreate));
                 });
+    }
+
+    private CompletableFuture<PushPlan> plan(Topic target, boolean recreate, boolean acceptsConfigs) {
+        return PushPlan.of(peers, local, target, recreate, acceptsConfigs, new OriginCheck(peers, local, named));
     }
 
     private CompletableFuture<TopicResult> carryOut(PushPlan plan) {
@@ -192,7 +198,7 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
             step = requireTemplate(plan, target)
                     .thenCompose(same -> peers.topics().grow(target, local.partitions()));
         } else {
-            return requireTemplate(plan, target).thenCompose(same -> PushPlan.of(peers, local, target, false, true));
+            return requireTemplate(plan, target).thenCompose(same -> plan(target, false, true));
         }
         return step.thenApply(done -> {
             throw new Refused(
