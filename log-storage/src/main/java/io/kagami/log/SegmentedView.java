@@ -200,8 +200,9 @@ final class SegmentedView implements LogView {
             Segment segment = segments.get(i);
             Segment next = i + 1 < segments.count() ? segments.get(i + 1) : null;
             long largestMs = (next == null ? lastSegmentTime : segment.latest()).timestampMs();
-            if (largestMs < 0) { // v0 messages have no time: when the segment was last written to
-                largestMs = next == null ? segment.createdMs() : next.createdMs();
+            long writtenMs = next == null ? segment.createdMs() : next.createdMs();
+            if (largestMs < 0) { // Format v0 has no timestamps.
+                largestMs = writtenMs;
             }
             if (next != null
                     && damageIn(segment.baseOffset(), next.baseOffset()).stream()
@@ -215,7 +216,8 @@ final class SegmentedView implements LogView {
                     limit(i),
                     segment.indexEntries(),
                     segment.firstTimestampMs(),
-                    largestMs));
+                    largestMs,
+                    writtenMs));
         }
         return facts;
     }

@@ -35,8 +35,9 @@ final class EvictionPlan {
      * @param preferredEnd what follows is evicted only if the mirror would otherwise wait
      */
     EvictionPlan(
-            List<SegmentFacts> segments, LogOptions.Tiering tiering, long licensedEnd, long preferredEnd, long nowMs) {
-        this.segments = segments;
+            List<SegmentFacts> facts, LogOptions.Tiering tiering, long licensedEnd, long preferredEnd, long nowMs) {
+        this.segments =
+                facts.stream().map(each -> each.withoutFutureTimestamps(nowMs)).toList();
         this.active = segments.get(segments.size() - 1);
         this.tiering = tiering;
         this.licensedEnd = licensedEnd;

@@ -25,6 +25,23 @@ class EvictionPlanTest {
     }
 
     @Test
+    void aTimestampInTheFutureCountsAsTheTimeOfItsFile() {
+        Tiering tiering = new Tiering(Tiering.Mode.ON, 50, -1);
+        List<SegmentFacts> segments = List.of(
+                new SegmentFacts(0, 1, 5, 0, 9_999, 9_999, 10),
+                new SegmentFacts(1, 2, 5, 0, 1, 1, 90),
+                new SegmentFacts(2, 3, 5, 0, 2, 9_999, 90),
+                new SegmentFacts(3, 9, 5, 0, 3, 3, 90));
+
+        assertThat(new EvictionPlan(segments, tiering, ALL, ALL, 100).evictedEnd())
+                .isEqualTo(2);
+        assertThat(new EvictionPlan(segments, tiering, ALL, ALL, 141).evictedEnd())
+                .isEqualTo(3);
+        assertThat(new EvictionPlan(segments.subList(0, 1), tiering, ALL, ALL, 100).roll(new OffloadRoom(0, 2, 0)))
+                .hasValue(0);
+    }
+
+    @Test
     void theLocalRetentionEvictsOnlyWhatIsLicensedAndAsksForTheRest() {
         assertThat(plan(new Tiering(Tiering.Mode.ON, 98, -1), ALL, ALL, 5, 5, 5, 5)
                         .evictedEnd())
