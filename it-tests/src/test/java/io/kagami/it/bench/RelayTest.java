@@ -20,7 +20,7 @@ class RelayTest {
 
     @Test
     void theHandshakeAndEachRequestTakeARoundTrip() throws IOException {
-        try (ServerSocket target = new ServerSocket(0, 2, LOOPBACK);
+        try (ServerSocket target = listen();
                 Relay relay = new Relay(port, target.getLocalPort(), new Link(100, 10))) {
             long began = System.nanoTime();
             try (Socket client = connect();
@@ -38,7 +38,7 @@ class RelayTest {
     void connectionsShareTheBandwidthAndLoseNothingAtTheirEnd() throws Exception {
         byte[] content = new byte[1_000_000];
         new Random(1).nextBytes(content);
-        try (ServerSocket target = new ServerSocket(0, 2, LOOPBACK);
+        try (ServerSocket target = listen();
                 Relay relay = new Relay(port, target.getLocalPort(), new Link(2, 5))) {
             long began = System.nanoTime();
             FutureTask<byte[]> first = download();
@@ -58,7 +58,7 @@ class RelayTest {
     @Test
     void requestsAreLimitedToo() throws Exception {
         byte[] content = new byte[1_000_000];
-        try (ServerSocket target = new ServerSocket(0, 2, LOOPBACK);
+        try (ServerSocket target = listen();
                 Relay relay = new Relay(port, target.getLocalPort(), new Link(2, 5));
                 Socket client = connect();
                 Socket server = target.accept()) {
@@ -90,6 +90,12 @@ class RelayTest {
         });
         new Thread(task).start();
         return task;
+    }
+
+    private static ServerSocket listen() throws IOException {
+        ServerSocket socket = new ServerSocket(0, 2, LOOPBACK);
+        socket.setSoTimeout(30_000);
+        return socket;
     }
 
     private Socket connect() throws IOException {

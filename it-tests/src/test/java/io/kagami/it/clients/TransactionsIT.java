@@ -145,7 +145,8 @@ class TransactionsIT {
                 Path.of(TransactionsIT.class.getResource("/clients/transact.py").toURI());
         Cli.run("/usr/bin/python3", List.of(script.toString(), kagami.bootstrap(), "python", "python-copy", "9"))
                 .ok();
-        assertThat(committed("python-copy")).hasSize(30).doesNotHaveDuplicates();
+        assertThat(committed("python")).hasSize(30);
+        assertThat(committed("python-copy")).containsExactlyInAnyOrderElementsOf(committed("python"));
     }
 
     /** The program that Kafka tests itself with, of the oldest version that we know: it aborts at random. */
@@ -185,7 +186,7 @@ class TransactionsIT {
                     .contains("shown-0")
                     .contains("shown-1");
             assertThat(run(tool, to, List.of("describe-producers", "--topic", "shown", "--partition", "0"), out))
-                    .doesNotContain("None");
+                    .containsPattern("(?m)^\\d+\\s.*\\s0\\s*$");
             producer.commitTransaction();
         }
         kagami.sigterm();

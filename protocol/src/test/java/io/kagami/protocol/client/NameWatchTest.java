@@ -70,7 +70,6 @@ class NameWatchTest {
         assertThat(connection.open()).isTrue();
 
         addresses = "127.0.0.2";
-        connection.closed().join();
-        assertThat(connection.open()).isFalse();
+        assertThat(connection.closed()).succeedsWithin(Duration.ofSeconds(30));
     }
 }

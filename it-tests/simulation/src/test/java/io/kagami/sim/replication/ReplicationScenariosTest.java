@@ -216,7 +216,10 @@ class ReplicationScenariosTest {
             History history = new History(PARTITION, false, false, () -> false);
             TransactionalProducer producer = new TransactionalProducer(world, "txn", List.of(history));
             Transaction committed = new Transaction(State.OPEN);
-            untilDone(producer, producer::initialize);
+            producer.client.retry(WAIT_MS, () -> {
+                producer.initialize();
+                return true;
+            });
             Health.awaitRecovery(world);
             producer.write(history, committed);
             long marker = history.knownEnd();
@@ -230,6 +233,7 @@ class ReplicationScenariosTest {
 
             long sentMs = world.scheduler().nowMs();
             producer.end(committed, true);
+            // A response that waited for the completion record would take TxnHost.SETTLED_WAIT_MS of simulated time.
             assertThat(world.scheduler().nowMs() - sentMs).isLessThan(200);
 
             world.nodes().forEach(Node::kill);
@@ -239,20 +243,13 @@ class ReplicationScenariosTest {
             Transaction aborted = new Transaction(State.OPEN);
             Health.awaitRecovery(world);
             world.await(WAIT_MS, () -> endOffset(followers.get(0)) == marker + 2, () -> "No second marker");
-            untilDone(producer, producer::findCoordinator);
+            producer.client.retry(WAIT_MS, producer::findCoordinator);
             producer.write(history, aborted);
             producer.end(aborted, false);
 
             assertThat(records.consume(PARTITION, 0, history.knownEnd()))
                     .hasSize((int) marker)
                     .allMatch(record -> record.offset() < marker);
-        });
-    }
-
-    private static void untilDone(Workload workload, Runnable requests) {
-        workload.client.retry(WAIT_MS, () -> {
-            requests.run();
-            return true;
         });
     }
 
