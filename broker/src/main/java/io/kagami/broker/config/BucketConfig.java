@@ -1,6 +1,7 @@
 package io.kagami.broker.config;
 
 import io.kagami.broker.ConfigFault;
+import io.kagami.broker.metadata.core.ClusterImage;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.List;
@@ -82,6 +83,18 @@ public record BucketConfig(
             throw fault.apply(BrokerKey.BUCKET_HISTORY, "must be at least bucket.interval.ms=" + config.intervalMs);
         }
         return config.url.isEmpty() ? Optional.empty() : Optional.of(config);
+    }
+
+    /** With the history of the cluster, which can be longer than this node's. */
+    public BucketConfig in(ClusterImage image) {
+        return new BucketConfig(
+                url,
+                endpoint,
+                region,
+                pathStyle,
+                credentials,
+                intervalMs,
+                SharedRetention.BUCKET_HISTORY.inCluster(image, historyMs));
     }
 
     public boolean isDirectory() {

@@ -16,6 +16,8 @@ public interface StaticConfig {
 
     Path metadataDir();
 
+    Map<String, String> topicDefaults();
+
     Map<String, BrokerSetting> shown();
 
     ClusterConfig cluster();

@@ -1,6 +1,7 @@
 package io.kagami.broker.config;
 
 import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.core.ClusterImage;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -26,7 +27,7 @@ public final class TopicDefaults {
     private final Map<String, String> inFile;
     private final Map<String, String> values;
 
-    private TopicDefaults(BrokerValues broker, Map<String, String> inFile) {
+    private TopicDefaults(ClusterImage image, BrokerValues broker, Map<String, String> inFile) {
         this.broker = broker;
         this.inFile = inFile;
         this.values = new HashMap<>(inFile);
@@ -34,10 +35,13 @@ public final class TopicDefaults {
         for (String key : TopicConfigs.names()) {
             TopicConfigs.brokerKey(key).map(changed::get).ifPresent(value -> values.put(key, value));
         }
+        for (SharedRetention setting : SharedRetention.values()) {
+            setting.topicKey().ifPresent(key -> values.put(key, setting.inCluster(image, value(key, Map.of()))));
+        }
     }
 
     public static TopicDefaults of(Cluster cluster, ConfigContext context) {
-        return new TopicDefaults(BrokerValues.of(cluster, context), context.topicDefaults());
+        return new TopicDefaults(cluster.image(), BrokerValues.of(cluster, context), context.topicDefaults());
     }
 
     /** The value that holds for a topic with these overrides. */

@@ -34,7 +34,7 @@ public final class GroupCoordinator implements AutoCloseable {
     private final ShardedTopic<ShardHost> shards;
     private final CoordinatorMemory memory;
     private final Clocks clocks;
-    private final long retentionMs;
+    private final GroupLimits limits;
     private final long expiryMs;
     private volatile OffsetRetention retention;
     private volatile ForwardedTopics forwarded;
@@ -55,7 +55,7 @@ public final class GroupCoordinator implements AutoCloseable {
         this.retention = (group, name, partition) -> startMs;
         this.memory = memory;
         this.clocks = clocks;
-        this.retentionMs = limits.offsetsRetentionMs();
+        this.limits = limits;
         this.expiryMs = expiryMs;
         this.forwarded = ForwardedTopics.of(cluster.image());
         this.shards = new ShardedTopic<>(
@@ -111,7 +111,7 @@ public final class GroupCoordinator implements AutoCloseable {
     }
 
     Retention retention() {
-        return new Retention(clocks.settled().millis() - retentionMs, expiryMs);
+        return new Retention(clocks.settled().millis() - limits.offsetsRetentionMs(), expiryMs);
     }
 
     private void onImage(ClusterImage before, ClusterImage after) {

@@ -64,6 +64,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -212,7 +213,7 @@ public final class BrokerMirrors implements AutoCloseable {
     }
 
     /** See {@link LedgerStore#retain}. */
-    public void retainLedger(long retentionMs, InstantSource settled) {
+    public void retainLedger(LongSupplier retentionMs, InstantSource settled) {
         ledger.retain(retentionMs, settled);
     }
 

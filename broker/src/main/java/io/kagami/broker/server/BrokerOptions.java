@@ -30,6 +30,7 @@ import java.net.UnknownHostException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -93,7 +94,7 @@ public final class BrokerOptions {
     }
 
     long ledgerRetentionMs() {
-        return Long.parseLong(BrokerKey.MIRROR_LEDGER_RETENTION.valueIn(config));
+        return live.number(BrokerKey.MIRROR_LEDGER_RETENTION);
     }
 
     private EngineOptions engineOptions() {
@@ -126,7 +127,9 @@ public final class BrokerOptions {
                 usual.groupBytesMax(),
                 usual.groupsMax(),
                 wanted.offsetMetadataBytesMax(),
-                wanted.offsetsRetentionMs());
+                () -> Math.max(
+                        wanted.offsetsRetentionMs(),
+                        TimeUnit.MINUTES.toMillis(live.number(BrokerKey.OFFSETS_RETENTION))));
         OffsetsTopic topic = new OffsetsTopic(
                 wanted.offsetsPartitions(),
                 OffsetsTopic.DEFAULT_SEGMENT_BYTES,

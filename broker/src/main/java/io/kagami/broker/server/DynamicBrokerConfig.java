@@ -6,6 +6,7 @@ import io.kagami.broker.ConfigFault;
 import io.kagami.broker.config.BrokerKey;
 import io.kagami.broker.config.DynamicConfigValidator;
 import io.kagami.broker.config.KafkaDynamicConfigs;
+import io.kagami.broker.config.SharedRetention;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.Freeze;
@@ -13,6 +14,7 @@ import io.kagami.broker.network.SocketServer;
 import io.kagami.broker.storage.scrub.ScrubLoop;
 import io.kagami.protocol.status.FrozenMark;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,13 +26,17 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The effective broker configuration: per-broker dynamic configs override cluster-wide ones, which override the server file. Thread-safe. */
+/** The effective broker configuration: per-broker dynamic configs override cluster-wide ones, which override the server file. A {@link SharedRetention} has the cluster's value. Thread-safe. */
 public final class DynamicBrokerConfig implements DynamicConfigValidator {
     private static final Logger LOG = LoggerFactory.getLogger(DynamicBrokerConfig.class);
 
     private final BrokerConfig file;
+    private final Map<SharedRetention, String> inFile = new EnumMap<>(SharedRetention.class);
     private final List<Consumer<BrokerConfig>> followers = new ArrayList<>();
     private volatile Map<String, String> changed = Map.of();
+    /** Without the values of other brokers. */
+    private volatile Map<String, String> dynamic = Map.of();
+
     private volatile BrokerConfig now;
     private volatile boolean frozen;
     /** The dynamic keys that {@link #now} reflects. */
@@ -39,6 +45,9 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
     public DynamicBrokerConfig(BrokerConfig file) {
         this.file = file;
         this.now = file;
+        for (SharedRetention setting : SharedRetention.values()) {
+            inFile.put(setting, setting.valueIn(file));
+        }
     }
 
     public BrokerConfig now() {
@@ -79,6 +88,11 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
         return Long.parseLong(changed.getOrDefault(key.key(), key.valueIn(file)).trim());
     }
 
+    /** The value that this broker would have alone. */
+    String own(SharedRetention setting) {
+        return dynamic.getOrDefault(setting.key(), inFile.get(setting));
+    }
+
     private long rate(String key) {
         String wanted = changed.get(key);
         return wanted == null ? Long.MAX_VALUE : Long.parseLong(wanted.trim());
@@ -98,6 +112,14 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
         wanted.keySet().removeAll(file.ignoredChanges());
         wanted.remove(FrozenMark.KEY);
         frozen = Freeze.isFrozen(image);
+        dynamic = Map.copyOf(wanted);
+        for (SharedRetention setting : SharedRetention.values()) {
+            String own = own(setting);
+            String shared = setting.inCluster(image, own);
+            if (!shared.equals(own)) {
+                wanted.put(setting.key(), shared);
+            }
+        }
         if (wanted.equals(changed)) {
             return;
         }

@@ -218,6 +218,7 @@ public final class RequestHandlers {
                 new QuotasPort(securityWriter),
                 metadataOptions);
         NodeCheck nodes = nodeCheck(calls, groups);
+        declareRetention();
         ListenerOffers offers =
                 new ListenerOffers(config, security, node.clocks().wall());
         calls.serve(LoginOffers.class, key -> () -> CompletableFuture.completedFuture(offers.list()));
@@ -252,7 +253,7 @@ public final class RequestHandlers {
         watchCertificates(credentials);
         partitions.upkeep().phases(mirrors::phase);
         groups.retainOffsets(mirrors.offsetRetention());
-        mirrors.retainLedger(options.ledgerRetentionMs(), node.clocks().settled());
+        mirrors.retainLedger(options::ledgerRetentionMs, node.clocks().settled());
         groups.openTransactions();
 
         VersionHandler versions = new VersionHandler(
@@ -376,6 +377,15 @@ public final class RequestHandlers {
         findings.add(capacity::findings);
         exposition.addCapacity(config.nodeId(), capacity);
         return new NodeCheck(cluster, calls, findings, capacity::coordinators, node.network()::requestController);
+    }
+
+    private void declareRetention() {
+        if (config.cluster().broker()) {
+            RetentionDeclaration retention =
+                    started.add("retention declaration", new RetentionDeclaration(config, node.live(), cluster));
+            retention.start();
+            findings.add(retention::findings);
+        }
     }
 
     private void watchCertificates(MirrorCredentials credentials) {

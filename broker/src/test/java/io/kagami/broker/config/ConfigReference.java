@@ -26,6 +26,7 @@ final class ConfigReference {
 
             Dynamic keys can also be changed without a restart, using `kagami configs alter --entity-type brokers` or `kafka-configs`.
             A per-broker value overrides the cluster-wide default (`--entity-default`), which overrides the file.
+            Of the configs that delete data, all brokers use the [value that deletes least](../operate/cluster.md#shorten-a-retention).
             With several brokers, `min.insync.replicas` and `unclean.leader.election.enable` can be changed only cluster-wide.
             The replication throttles `leader.replication.throttled.rate` and `follower.replication.throttled.rate`, in bytes per second, exist only as dynamic configs.
 

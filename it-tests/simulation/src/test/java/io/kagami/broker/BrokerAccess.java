@@ -5,10 +5,13 @@ import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.ReplicationChange.IsrChange;
 import io.kagami.broker.network.check.NodeFinding;
+import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.partition.core.ReplicaState;
 import io.kagami.broker.server.NodeHealth;
 import io.kagami.broker.storage.repair.Repairs;
+import io.kagami.log.LogOptions;
+import io.kagami.log.PartitionLog;
 import io.kagami.log.disk.Disk;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.ports.SyncedOffsets;
@@ -56,6 +59,10 @@ public final class BrokerAccess {
                 .services().shares().findings().stream()
                         .map(NodeFinding::notice)
                         .toList();
+    }
+
+    public static LogOptions logOptions(Partition partition) {
+        return ((PartitionLog) field(partition, "log")).options();
     }
 
     public static Repairs repairs(Broker broker) {

@@ -54,7 +54,7 @@ public enum FindingKind {
     MISSING_ACL,
     /** A destination topic with the same or a colliding name. */
     NAME_CLASH,
-    /** A node that could not be checked, or cannot serve its share groups. */
+    /** A node that could not be checked, cannot serve its share groups, or would delete more than its cluster. */
     NODE,
     /** A source topic or partition that is selected but not mirrored. */
     NOT_MIRRORED,

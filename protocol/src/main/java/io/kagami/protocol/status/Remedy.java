@@ -276,6 +276,8 @@ public enum Remedy {
             "Check the disk, its mount and the kernel log; the node resumes when the call returns. Otherwise kill the node, and repair or replace the disk"),
     CHECK_COORDINATORS(
             "Check the network between the brokers, the ISR of __consumer_offsets and coordinator.state.max.bytes"),
+    REVIEW_RETENTION(
+            "If that is a mistake, correct the broker's config. Otherwise give all brokers that value; it applies at the latest when they have run with it for a day"),
     CHECK_NODE("Check again when the node responds and runs the same release"),
     RENEW_CERTIFICATE("Renew it, or take it out of the store if nothing uses it"),
     INSTALL_CERTIFICATE("Install a certificate that is valid now in the listener's key store"),

@@ -530,6 +530,9 @@ public enum StatusCode {
     SHARE_STATE_STALLED(
             "delivery to share groups has stalled, because their coordinators do not store their state: {groups}",
             Remedy.CHECK_COORDINATORS),
+    RETENTION_REDUCED(
+            "this broker has {key}={value}, but the cluster still uses {key}={used}, which deletes less",
+            Remedy.REVIEW_RETENTION),
     NODE_UNCHECKED("its limits and logs were not checked: {reason}", Remedy.CHECK_NODE),
     CERTIFICATE_EXPIRED(
             "the certificate {subject} in the {store} of {owner} expired at {time}", Remedy.RENEW_CERTIFICATE),

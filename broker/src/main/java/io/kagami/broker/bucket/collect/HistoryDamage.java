@@ -44,7 +44,7 @@ final class HistoryDamage {
     void onFound(References.Fault fault) throws BucketException {
         if (isRecorded()
                 && state.get().progress().storedRound() > 0
-                && !new Collector(store, state.get().prefix(), config)
+                && !new Collector(store, state.get().prefix(), config.in(cluster.image()))
                         .isGarbage(fault.use().partition(), fault.key())) {
             onNeeded(fault.key());
             propose(new BucketRecord.ObjectLost(lossOf(fault.key())));

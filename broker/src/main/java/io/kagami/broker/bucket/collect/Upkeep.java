@@ -32,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /** Schedules a broker's work on the stored objects. Only the coordinator collects, and looks for missing objects. Thread-safe. */
 public final class Upkeep implements AutoCloseable {
@@ -98,7 +99,7 @@ public final class Upkeep implements AutoCloseable {
                 Notice notice = failureCode.of(Texts.reason(e));
                 failures = earlierFailures + 1;
                 failure = Optional.of(notice).filter(any -> failures >= FAILURES_TO_REPORT);
-                LOG.atWarn().setCause(e instanceof BucketException ? null : e).log("{}", notice.text());
+                log(e, notice.text());
             } finally {
                 dueMs = nowMs() + Math.min(PERIOD_MS_MAX, pauseMs);
             }
@@ -162,12 +163,12 @@ public final class Upkeep implements AutoCloseable {
     }
 
     private long collectionPeriodMs() {
-        return config.historyMs() / COLLECTIONS_PER_HISTORY;
+        return config.in(cluster.image()).historyMs() / COLLECTIONS_PER_HISTORY;
     }
 
     private long collect(String prefix) throws BucketException {
         checkedPins.clear();
-        long deleted = new Collector(store, prefix, config).run();
+        long deleted = new Collector(store, prefix, config.in(cluster.image())).run();
         history.onCollected(prefix);
         LOG.debug("Deleted {} expired objects from the bucket", deleted);
         return collectionPeriodMs();
@@ -183,7 +184,7 @@ public final class Upkeep implements AutoCloseable {
         List<Notice> notices = new ArrayList<>();
         for (Points.Pin pin : new Points(store).userPins(prefix)) {
             long ageMs = Platform.current().wallClock().millis() - pin.createdMs();
-            if (ageMs > Math.max(OLD_PIN_MS, config.historyMs())) {
+            if (ageMs > Math.max(OLD_PIN_MS, config.in(cluster.image()).historyMs())) {
                 notices.add(StatusCode.BACKUP_PIN_OLD.of(pin.name(), TimeUnit.MILLISECONDS.toDays(ageMs)));
             }
             if (!checkedPins.containsKey(pin)) {
@@ -224,10 +225,15 @@ public final class Upkeep implements AutoCloseable {
             audit.requestUploads();
         } catch (BucketException | RuntimeException e) {
             // The findings keep naming the ranges.
-            LOG.atWarn()
-                    .setCause(e instanceof BucketException ? null : e)
-                    .log("Lost objects cannot be replaced yet: {}", Texts.reason(e));
+            log(e, "Lost objects cannot be replaced yet: " + Texts.reason(e));
         }
+    }
+
+    /** A shutdown closes the store under the work in progress, which is no fault of the bucket. */
+    private void log(Exception failure, String text) {
+        LOG.atLevel(requests.isShutdown() ? Level.DEBUG : Level.WARN)
+                .setCause(failure instanceof BucketException ? null : failure)
+                .log("{}", text);
     }
 
     public List<NodeFinding> findings() {

@@ -12,6 +12,14 @@ public interface ClusterImage {
     /** Among the settings of brokers this is the name of all of them. */
     String ALL_BROKERS = "";
 
+    /** Followed by a broker's ID, it names the retention that this broker has declared from its file. No request can read or change that entry. */
+    String SERVER_FILE = "file:";
+
+    /** Whether a key of {@link #brokerConfigs} has a {@link #SERVER_FILE} instead of dynamic configs. */
+    static boolean isServerFile(String name) {
+        return name.startsWith(SERVER_FILE);
+    }
+
     /** Index of the last applied record. */
     long index();
 

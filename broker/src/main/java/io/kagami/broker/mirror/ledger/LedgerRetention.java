@@ -14,6 +14,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,15 +38,22 @@ final class LedgerRetention implements AutoCloseable {
         this.log = log;
     }
 
-    synchronized void schedule(long retentionMs, InstantSource settled) {
+    /** @param retentionMs negative while nothing expires */
+    synchronized void schedule(LongSupplier retentionMs, InstantSource settled) {
         if (!closed) {
-            long intervalMs = Math.max(INTERVAL_MS_MIN, Math.min(INTERVAL_MS_MAX, retentionMs));
+            long ms = retentionMs.getAsLong();
+            long intervalMs = ms < 0 ? INTERVAL_MS_MAX : Math.max(INTERVAL_MS_MIN, Math.min(INTERVAL_MS_MAX, ms));
             timer = Platform.current().schedule(() -> run(retentionMs, settled), intervalMs);
         }
     }
 
-    private void run(long retentionMs, InstantSource settled) {
-        log.expire(settled.millis() - retentionMs).whenComplete((done, failure) -> {
+    private void run(LongSupplier retentionMs, InstantSource settled) {
+        long ms = retentionMs.getAsLong();
+        if (ms < 0) {
+            schedule(retentionMs, settled);
+            return;
+        }
+        log.expire(settled.millis() - ms).whenComplete((done, failure) -> {
             if (failure != null) {
                 LOG.atWarn()
                         .addKeyValue("reason", Texts.reason(failure))

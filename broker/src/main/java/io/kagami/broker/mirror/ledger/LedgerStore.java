@@ -33,6 +33,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -81,10 +82,8 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
     }
 
     /** Deletes expired records from now on, whenever this broker leads the ledger. A negative retention keeps all. */
-    public void retain(long retentionMs, InstantSource settled) {
-        if (retentionMs >= 0) {
-            retention.schedule(retentionMs, settled);
-        }
+    public void retain(LongSupplier retentionMs, InstantSource settled) {
+        retention.schedule(retentionMs, settled);
     }
 
     private <T> CompletionStage<T> write(Function<LedgerCalls, CompletionStage<T>> change) {

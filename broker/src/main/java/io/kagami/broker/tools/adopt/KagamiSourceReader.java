@@ -108,7 +108,7 @@ final class KagamiSourceReader {
     private Map<String, String> brokerConfigs() {
         Map<String, String> all = new HashMap<>(state.brokerConfigs().getOrDefault(ClusterImage.ALL_BROKERS, Map.of()));
         state.brokerConfigs().forEach((broker, own) -> {
-            if (!broker.equals(ClusterImage.ALL_BROKERS)) {
+            if (!broker.equals(ClusterImage.ALL_BROKERS) && !ClusterImage.isServerFile(broker)) {
                 all.putAll(own);
             }
         });

@@ -49,7 +49,8 @@ record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery m
         note(
                 "These dynamic configs of single brokers are dropped",
                 point.brokerConfigs().entrySet().stream()
-                        .filter(broker -> !broker.getKey().equals(ClusterImage.ALL_BROKERS))
+                        .filter(broker -> !broker.getKey().equals(ClusterImage.ALL_BROKERS)
+                                && !ClusterImage.isServerFile(broker.getKey()))
                         .flatMap(broker -> broker.getValue().keySet().stream())
                         .distinct()
                         .sorted()

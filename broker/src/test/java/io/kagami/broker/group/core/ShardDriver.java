@@ -52,7 +52,7 @@ import org.apache.kafka.common.protocol.Errors;
 /** Does for a shard what its host does, with a log in memory and a clock that the test moves. */
 public final class ShardDriver {
     static final GroupLimits LIMITS =
-            new GroupLimits(6_000, 1_800_000, 3_000, 300_000, 5, 1_000, 4_000, 8, 4096, 7L * 24 * 3_600_000);
+            new GroupLimits(6_000, 1_800_000, 3_000, 300_000, 5, 1_000, 4_000, 8, 4096, () -> 7L * 24 * 3_600_000);
 
     /** One event of the shard. */
     interface Event {

@@ -102,7 +102,7 @@ final class GroupWorld implements AutoCloseable {
                 d.groupBytesMax(),
                 d.groupsMax(),
                 d.commitMetadataMax(),
-                d.offsetsRetentionMs());
+                d.offsetsRetention());
         apis = GroupApis.start(
                 cluster,
                 table,

@@ -7,6 +7,7 @@ public enum Threshold {
     SMALL_BYTES("broker/bucket/offload/EvictionPlan", "<init>"),
     ARENA_BYTES("log/disk/AlignedBuffers", "grow"),
     DOWNLOAD_BYTES_MAX("broker/mirror/retain/OffloadedRanges", "downloadBytesMax"),
+    NOTICE_SECONDS("broker/server/RetentionDeclaration", "declaration"),
     SMALL_LOGS_BYTES("broker/tools/bucket/LazyLogs", "large"),
     OBJECT_BYTES_MAX("broker/bucket/upload/Uploader$Limits", "of");
 

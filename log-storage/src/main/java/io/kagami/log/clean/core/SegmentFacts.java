@@ -25,7 +25,14 @@ public record SegmentFacts(
             int indexEntries,
             long firstTimestampMs,
             long largestTimestampMs) {
-        this(baseOffset, endOffset, sizeInBytes, indexEntries, firstTimestampMs, largestTimestampMs, largestTimestampMs);
+        this(
+                baseOffset,
+                endOffset,
+                sizeInBytes,
+                indexEntries,
+                firstTimestampMs,
+                largestTimestampMs,
+                largestTimestampMs);
     }
 
     /** Replaces timestamps in the future with the file's time. Only eviction may go by the result, because it deletes no record. */

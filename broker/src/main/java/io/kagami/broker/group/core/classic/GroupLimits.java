@@ -1,5 +1,7 @@
 package io.kagami.broker.group.core.classic;
 
+import java.util.function.LongSupplier;
+
 /**
  * Times and bounds of the groups of one shard. Kafka's names: group.min.session.timeout.ms, group.max.session.timeout.ms,
  * group.initial.rebalance.delay.ms, group.max.size, offset.metadata.max.bytes, offsets.retention.minutes.
@@ -13,7 +15,7 @@ package io.kagami.broker.group.core.classic;
  * @param groupBytesMax bytes of protocol metadata and assignments of one group, which is the size of its record
  * @param groupsMax groups of one shard
  * @param commitMetadataMax characters of the metadata string of a committed offset
- * @param offsetsRetentionMs committed offsets of an empty group are dropped after this
+ * @param offsetsRetention milliseconds after which the committed offsets of an empty group expire; it changes with the files of other brokers
  */
 public record GroupLimits(
         int sessionMinMs,
@@ -25,9 +27,9 @@ public record GroupLimits(
         int groupBytesMax,
         int groupsMax,
         int commitMetadataMax,
-        long offsetsRetentionMs) {
+        LongSupplier offsetsRetention) {
     public static final GroupLimits DEFAULT = new GroupLimits(
-            6_000, 1_800_000, 3_000, 300_000, 10_000, 1 << 20, 16 << 20, 100_000, 4096, 7L * 24 * 3_600_000);
+            6_000, 1_800_000, 3_000, 300_000, 10_000, 1 << 20, 16 << 20, 100_000, 4096, () -> 7L * 24 * 3_600_000);
 
     public GroupLimits {
         if (sessionMinMs < 0 || sessionMaxMs < sessionMinMs) {
@@ -49,8 +51,9 @@ public record GroupLimits(
             throw new IllegalArgumentException("offset.metadata.max.bytes must be between 0 and " + Short.MAX_VALUE / 3
                     + ", not " + commitMetadataMax);
         }
-        if (offsetsRetentionMs < 1) {
-            throw new IllegalArgumentException("offsets.retention.minutes must be at least 1");
-        }
+    }
+
+    public long offsetsRetentionMs() {
+        return offsetsRetention.getAsLong();
     }
 }

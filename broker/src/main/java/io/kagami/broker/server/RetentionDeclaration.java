@@ -1,0 +1,143 @@
+package io.kagami.broker.server;
+
+import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.SharedRetention;
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.ConfigRecord.BrokerConfigChanged;
+import io.kagami.broker.network.check.NodeFinding;
+import io.kagami.mirror.Texts;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.status.FindingKind;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Declares this broker's {@link SharedRetention} in the metadata, and removes the declarations of former brokers. Thread-safe.
+ *
+ * <p>A file that has lost a key would delete data as soon as its node starts. So the earlier value stays declared until the node has run, and reported
+ * the reduction, for a day. That is measured without the wall clock.
+ */
+public final class RetentionDeclaration implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RetentionDeclaration.class);
+    private static final int NOTICE_SECONDS = 86_400;
+    private static final long RETRY_MS = 1_000;
+    private static final long REVIEW_MS = 60_000;
+
+    private final BrokerConfig file;
+    private final DynamicBrokerConfig live;
+    private final Cluster cluster;
+    private final long startedNanos = Platform.nanoTime();
+    private Future<?> timer;
+    private boolean closed;
+
+    public RetentionDeclaration(BrokerConfig file, DynamicBrokerConfig live, Cluster cluster) {
+        this.file = file;
+        this.live = live;
+        this.cluster = cluster;
+    }
+
+    /** Call it when the node is registered. */
+    public void start() {
+        Map<String, String> wanted = declaration(cluster.image());
+        for (SharedRetention setting : SharedRetention.values()) {
+            if (!wanted.get(setting.key()).equals(setting.valueIn(file))) {
+                LOG.warn(StatusCode.RETENTION_REDUCED
+                        .of(setting.key(), setting.valueIn(file), wanted.get(setting.key()))
+                        .text());
+            }
+        }
+        review();
+    }
+
+    private void review() {
+        Optional<BrokerConfigChanged> change = nextChange(cluster.image());
+        if (change.isEmpty()) {
+            reviewAfter(REVIEW_MS);
+            return;
+        }
+        cluster.propose(change.get()).whenComplete((image, failure) -> {
+            if (failure != null) {
+                LOG.debug("The retention configs are declared again later: {}", Texts.reason(failure));
+            }
+            reviewAfter(RETRY_MS);
+        });
+    }
+
+    private synchronized void reviewAfter(long delayMs) {
+        if (!closed) {
+            timer = Platform.current().schedule(this::review, delayMs);
+        }
+    }
+
+    private Optional<BrokerConfigChanged> nextChange(ClusterImage image) {
+        if (!image.brokers().isBroker(file.nodeId())) {
+            return Optional.empty();
+        }
+        Map<String, String> wanted = declaration(image);
+        if (!declared(image).entrySet().containsAll(wanted.entrySet())) {
+            return Optional.of(new BrokerConfigChanged(ClusterImage.SERVER_FILE + file.nodeId(), wanted));
+        }
+        Map<String, Map<String, String>> former = new TreeMap<>(image.brokerConfigs());
+        image.brokers().all().forEach(broker -> former.remove(ClusterImage.SERVER_FILE + broker.id()));
+        return former.entrySet().stream()
+                .filter(entry -> ClusterImage.isServerFile(entry.getKey()))
+                .findFirst()
+                .map(entry -> {
+                    Map<String, String> removals = new HashMap<>(entry.getValue());
+                    removals.replaceAll((key, value) -> null);
+                    return new BrokerConfigChanged(entry.getKey(), removals);
+                });
+    }
+
+    private Map<String, String> declared(ClusterImage image) {
+        return image.brokerConfigs().getOrDefault(ClusterImage.SERVER_FILE + file.nodeId(), Map.of());
+    }
+
+    private Map<String, String> declaration(ClusterImage image) {
+        boolean noticeGiven = TimeUnit.NANOSECONDS.toSeconds(Platform.nanoTime() - startedNanos) >= NOTICE_SECONDS;
+        Map<String, String> values = new TreeMap<>();
+        for (SharedRetention setting : SharedRetention.values()) {
+            String value = setting.valueIn(file);
+            boolean due = noticeGiven
+                    || (setting.isKafkaConfig() && setting.statedIn(file).isPresent());
+            values.put(
+                    setting.key(),
+                    due ? value : setting.safer(value, declared(image).getOrDefault(setting.key(), value)));
+        }
+        return values;
+    }
+
+    /** The values of this broker that would delete more than the cluster does. */
+    public List<NodeFinding> findings() {
+        List<NodeFinding> findings = new ArrayList<>();
+        ClusterImage image = cluster.image();
+        for (SharedRetention setting : SharedRetention.values()) {
+            String own = live.own(setting);
+            String used = setting.inCluster(image, own);
+            if (!used.equals(own)) {
+                findings.add(NodeFinding.ofNode(
+                        Severity.WARNING, FindingKind.NODE, StatusCode.RETENTION_REDUCED.of(setting.key(), own, used)));
+            }
+        }
+        return findings;
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        if (timer != null) {
+            timer.cancel(false);
+        }
+    }
+}
