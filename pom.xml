@@ -119,6 +119,8 @@
     <release.phase>package</release.phase>
     <!-- the JUnit tag that the quick tier leaves out; see docs/internals/testing.md -->
     <test.excluded.tags>full</test.excluded.tags>
+    <!-- whether the tests with the tag "sampled" run all their seeds -->
+    <test.full>false</test.full>
   </properties>
 
   <dependencyManagement>
@@ -244,7 +246,7 @@
           <configuration>
             <!-- seeds are fixed, so jqwik needs no database of failures, which several JVMs would write.
                  Surefire can report success for a JVM that ran out of memory and skipped its remaining classes, unless that JVM exits. -->
-            <argLine>${chronicle.jvm} ${jdk.jvm} -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError ${pages.jvm} ${test.jvm} ${module.jvm} ${leak.detection} -Djqwik.database=</argLine>
+            <argLine>${chronicle.jvm} ${jdk.jvm} -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError ${pages.jvm} ${test.jvm} ${module.jvm} ${leak.detection} -Dtest.full=${test.full} -Djqwik.database=</argLine>
             <excludedGroups>${test.excluded.tags}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
@@ -340,7 +342,7 @@
       <id>full</id>
       <!-- also active with -Dtest, so that a named test runs whatever its tier -->
       <activation><property><name>test</name></property></activation>
-      <properties><test.excluded.tags></test.excluded.tags></properties>
+      <properties><test.excluded.tags></test.excluded.tags><test.full>true</test.full></properties>
     </profile>
     <profile>
       <!-- The launcher's build. It has its own directory, because a later build would not lint classes that are up to date. -->

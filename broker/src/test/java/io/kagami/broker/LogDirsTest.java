@@ -52,6 +52,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -151,6 +152,7 @@ class LogDirsTest {
     }
 
     @Test
+    @Tag("full")
     void theBrokerStaysReadyWithoutADirectoryAndNamesIt() throws IOException {
         create("t", 2);
         assertThat(readiness()).isEqualTo("ready\n");
@@ -163,6 +165,7 @@ class LogDirsTest {
     }
 
     @Test
+    @Tag("full")
     void aPartitionThatWasAwayComesBackWithANewLeaderEpoch() throws IOException {
         create("t", 2);
         List<Integer> before = leaderEpochs("t");

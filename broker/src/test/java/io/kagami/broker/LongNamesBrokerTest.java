@@ -51,6 +51,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -235,6 +236,7 @@ class LongNamesBrokerTest {
     }
 
     @Test
+    @Tag("full")
     void theConfigsOfAtMostTenThousandGroupsAreDescribedAtOnce() throws IOException {
         var request = new DescribeConfigsRequestData()
                 .setResources(IntStream.range(0, 10_002)

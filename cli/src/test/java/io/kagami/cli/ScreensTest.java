@@ -43,6 +43,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -189,6 +190,12 @@ class ScreensTest {
     void aScreenFits80By24(String name) {
         assertFits(kept(name));
         assertFits(screen(name, 3));
+    }
+
+    @ParameterizedTest
+    @MethodSource("names")
+    @Tag("full")
+    void aScreenOfThousandsOfTopicsFitsToo(String name) {
         assertFits(screen(name, 3000));
     }
 

@@ -28,6 +28,7 @@ import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -179,6 +180,7 @@ class AbortedIndexTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("full")
     void damageFailsReadsAndCompactionUntilARecoveryRebuildsTheIndex(Fault fault) throws IOException {
         closeIdleFiles();
         byte[] intact = Files.readAllBytes(firstIndex());

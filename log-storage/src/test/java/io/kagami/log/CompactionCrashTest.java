@@ -16,6 +16,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -101,6 +102,7 @@ class CompactionCrashTest {
     }
 
     @Test
+    @Tag("full")
     void repairingAReplacementMayBeCutShortAsWell() throws IOException {
         int repaired = 0;
         for (int changes = 20; changes < 60; changes += 3) {

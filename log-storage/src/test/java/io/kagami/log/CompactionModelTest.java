@@ -28,12 +28,13 @@ import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 
 /** What a compaction may change and what not, for logs of every kind of batch: KAFKA-5490, 7385, 8351, 8764, 9133. */
 class CompactionModelTest {
     private static final LogName NAME = new LogName("orders", 0);
 
-    @Property(tries = 40, shrinking = ShrinkingMode.OFF, seed = "1")
+    @Property(tries = 12, shrinking = ShrinkingMode.OFF, seed = "1")
     void compactionTakesNothingThatAReaderOrAProducerMisses(@ForAll long seed) throws IOException {
         Path dir = Files.createTempDirectory("compaction");
         try {
@@ -41,6 +42,12 @@ class CompactionModelTest {
         } finally {
             LogModelTest.deleteAll(dir);
         }
+    }
+
+    @Property(tries = 40, shrinking = ShrinkingMode.OFF, seed = "1")
+    @Tag("full")
+    void moreSeedsPass(@ForAll long seed) throws IOException {
+        compactionTakesNothingThatAReaderOrAProducerMisses(seed);
     }
 
     private static final class Run {

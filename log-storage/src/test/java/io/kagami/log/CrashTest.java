@@ -17,13 +17,14 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 
 /** The power is cut at any write, force or rename, on a disk that keeps only what was forced. */
 class CrashTest {
     private static final LogName NAME = new LogName("t", 0);
     private static final LogOptions OPTIONS = new LogOptions(700, Long.MAX_VALUE, 100, 4096);
 
-    @Property(tries = 150, shrinking = ShrinkingMode.OFF, seed = "1")
+    @Property(tries = 40, shrinking = ShrinkingMode.OFF, seed = "1")
     void whatWasForcedIsThereAndNothingElseThanAPrefixBehindIt(@ForAll long drawn) {
         long seed = Long.getLong("seed", drawn);
         try {
@@ -31,6 +32,12 @@ class CrashTest {
         } catch (Exception | AssertionError e) {
             throw new AssertionError("seed " + seed + " (replay with -Dseed=" + seed + "): " + e.getMessage(), e);
         }
+    }
+
+    @Property(tries = 150, shrinking = ShrinkingMode.OFF, seed = "1")
+    @Tag("full")
+    void moreSeedsPass(@ForAll long seed) {
+        whatWasForcedIsThereAndNothingElseThanAPrefixBehindIt(seed);
     }
 
     /**

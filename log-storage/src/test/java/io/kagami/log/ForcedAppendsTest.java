@@ -17,6 +17,7 @@ import java.util.concurrent.CompletionException;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 
 /**
  * With {@code flush.messages} = 1 a batch counts as acknowledged when its force is done. Whatever a power cut does to the rest, such batches
@@ -37,7 +38,7 @@ class ForcedAppendsTest {
         private boolean created;
     }
 
-    @Property(tries = 120, shrinking = ShrinkingMode.OFF, seed = "1")
+    @Property(tries = 20, shrinking = ShrinkingMode.OFF, seed = "1")
     void everyAcknowledgedBatchIsThereAfterAPowerCut(@ForAll long drawn) throws IOException {
         long seed = Long.getLong("seed", drawn);
         Random random = new Random(seed);
@@ -55,6 +56,12 @@ class ForcedAppendsTest {
         } finally {
             LogModelTest.deleteAll(parent);
         }
+    }
+
+    @Property(tries = 120, shrinking = ShrinkingMode.OFF, seed = "1")
+    @Tag("full")
+    void moreSeedsPass(@ForAll long seed) throws IOException {
+        everyAcknowledgedBatchIsThereAfterAPowerCut(seed);
     }
 
     private static void run(Path root, Path next, Random random, World world) throws IOException {

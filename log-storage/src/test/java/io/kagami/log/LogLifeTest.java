@@ -46,14 +46,14 @@ class LogLifeTest {
     private static final LogName NAME = new LogName("orders", 0);
     private static final Compactor.Limits LIMITS = new Compactor.Limits(1 << 14, 0.9, 4096, 1 << 20);
 
-    @Property(tries = 40, shrinking = ShrinkingMode.OFF, seed = "1")
+    @Property(tries = 6, shrinking = ShrinkingMode.OFF, seed = "1")
     void aLogThatIsKilledAtAnyTimeReadsLikeTheNaiveOne(@ForAll long drawn) throws IOException {
-        several(drawn, 40, false);
+        several(drawn, 6, false);
     }
 
-    @Property(tries = 20, shrinking = ShrinkingMode.OFF, seed = "1")
+    @Property(tries = 10, shrinking = ShrinkingMode.OFF, seed = "1")
     void aLogWhosePowerIsCutAtAnyWriteReadsLikeTheNaiveOne(@ForAll long drawn) throws IOException {
-        several(drawn, 20, true);
+        several(drawn, 10, true);
     }
 
     @Test

@@ -15,11 +15,12 @@ import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 
 class LogModelTest {
     private static final LogName NAME = new LogName("orders", 3);
 
-    @Property(tries = 60, shrinking = ShrinkingMode.OFF, seed = "1")
+    @Property(tries = 12, shrinking = ShrinkingMode.OFF, seed = "1")
     void kafka588_anySequenceOfChangesReadsLikeAListOfBatches(@ForAll long seed) throws IOException {
         Random random = new Random(seed);
         LogOptions options = new LogOptions(
@@ -33,6 +34,12 @@ class LogModelTest {
         } finally {
             deleteAll(dir);
         }
+    }
+
+    @Property(tries = 60, shrinking = ShrinkingMode.OFF, seed = "1")
+    @Tag("full")
+    void moreSeedsPass(@ForAll long seed) throws IOException {
+        kafka588_anySequenceOfChangesReadsLikeAListOfBatches(seed);
     }
 
     private static final class Run {

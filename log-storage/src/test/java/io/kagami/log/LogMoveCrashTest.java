@@ -18,6 +18,7 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The power goes at every single change that a move to another disk makes, while records are appended and forced: there is one log afterwards,
  * it has them all, and the move can be carried to its end.
  */
+@Tag("full")
 class LogMoveCrashTest {
     private static final LogName NAME = new LogName("orders", 0);
     private static final UUID ID = new UUID(1, 2);

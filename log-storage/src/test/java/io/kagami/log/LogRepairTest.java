@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -545,6 +546,7 @@ class LogRepairTest {
     }
 
     @Test
+    @Tag("full")
     void aPowerFailureAtAnyPointOfARepairLosesNothing() throws Exception {
         RepairedLog intact = replica(PLAIN, 0);
         boolean interrupted = true;

@@ -26,6 +26,7 @@ import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 
 /** Any mix of sending, sending again, gaps, transactions, mirroring, cuts, rolls and starts against a list that is walked for each answer. */
 class ProducerModelTest {
@@ -33,7 +34,7 @@ class ProducerModelTest {
     private static final int MAX = Integer.MAX_VALUE;
 
     /** Also KAFKA-5283: sequences wrap; KAFKA-5376, 5522: what read_committed sees and where it ends. */
-    @Property(tries = 40, shrinking = ShrinkingMode.OFF, seed = "1")
+    @Property(tries = 12, shrinking = ShrinkingMode.OFF, seed = "1")
     void kafka5249_answersAreThoseOfAWalkOverTheWholeLogWhateverHappenedBefore(@ForAll long drawn) throws IOException {
         long seed = Long.getLong("seed", drawn);
         Path dir = Files.createTempDirectory("producers");
@@ -44,6 +45,12 @@ class ProducerModelTest {
         } finally {
             LogModelTest.deleteAll(dir);
         }
+    }
+
+    @Property(tries = 40, shrinking = ShrinkingMode.OFF, seed = "1")
+    @Tag("full")
+    void moreSeedsPass(@ForAll long seed) throws IOException {
+        kafka5249_answersAreThoseOfAWalkOverTheWholeLogWhateverHappenedBefore(seed);
     }
 
     /** One batch or marker; {@code first} of a marker is its type. */

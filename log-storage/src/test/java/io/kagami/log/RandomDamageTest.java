@@ -18,11 +18,13 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Any file of a segment is damaged, in a log with transactions, leader changes and gaps that is open, closed or crashed. */
+@Tag("sampled")
 class RandomDamageTest {
     private static final LogOptions OPTIONS = new LogOptions(1_200, Long.MAX_VALUE, 150, 1 << 12);
 
@@ -30,7 +32,7 @@ class RandomDamageTest {
     Path temp;
 
     static IntStream seeds() {
-        return IntStream.range(0, Integer.getInteger("seeds", 150));
+        return IntStream.range(0, Integer.getInteger("seeds", Boolean.getBoolean("test.full") ? 150 : 30));
     }
 
     @ParameterizedTest

@@ -15,6 +15,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -62,6 +63,7 @@ class RemovalsTest {
     }
 
     @Test
+    @Tag("full")
     void notAfterAPowerFailureAtAnyPointOfTheRemoval() throws IOException {
         int removed = 0;
         boolean cut = true;

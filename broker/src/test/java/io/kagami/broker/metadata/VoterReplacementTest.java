@@ -27,6 +27,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -129,6 +130,7 @@ class VoterReplacementTest {
     }
 
     @Test
+    @Tag("full")
     void aRolledBackNodeStartsUnderANewDirectoryIdAndVotesOnceItHasRegistered() throws IOException {
         startAll();
         Uuid lost = nodes.get(3).directoryId();

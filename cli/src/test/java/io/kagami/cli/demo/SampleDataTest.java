@@ -19,10 +19,12 @@ import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The demo's data on a real Kafka: written once, looked at with the comparer and with the shell's commands. */
+@Tag("full")
 class SampleDataTest {
     @TempDir
     static Path dir;

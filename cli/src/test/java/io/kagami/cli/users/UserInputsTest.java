@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.security.scram.internals.ScramCredentialUtils;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
@@ -95,6 +96,7 @@ class UserInputsTest {
     }
 
     @Test
+    @Tag("full")
     void aTruncatedFileIsRefusedWithoutQuotingIt() throws IOException {
         for (var input : Map.of("--zookeeper-export", SHELL, "--secrets", LIST).entrySet()) {
             for (int end = input.getValue().length() - 2; end >= 0; end -= 11) {

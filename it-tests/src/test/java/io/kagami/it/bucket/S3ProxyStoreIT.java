@@ -6,6 +6,7 @@ import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.store.BucketException.Kind;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.it.support.Eventually;
+import io.kagami.it.support.FullTier;
 import io.kagami.it.support.KagamiProcess;
 import io.kagami.it.support.Ports;
 import io.kagami.it.support.S3Server;
@@ -62,6 +63,7 @@ class S3ProxyStoreIT extends S3Contract {
     }
 
     @Test
+    @FullTier
     void aBrokerStartsWithoutItsKeysAndBacksUpOverTlsOnceTheyAppear(@TempDir Path dir) throws Exception {
         Map<String, String> config = withTls();
         Path keys = Path.of(
@@ -90,6 +92,7 @@ class S3ProxyStoreIT extends S3Contract {
     }
 
     @Test
+    @FullTier
     void aBrokerWithoutABucketLoadsNoClassOfTheSdk() throws IOException {
         try (KagamiProcess kagami = KagamiProcess.stopped("no-bucket", Map.of())) {
             kagami.jvmOptions(List.of(LOG_CLASSES)).start();

@@ -93,6 +93,7 @@ class EntrypointIT {
     }
 
     @Test
+    @FullTier
     void aRealServerTakesTheVariablesAndPrintsNoSecret() throws Exception {
         String address = "127.0.0.1:" + Ports.free();
         String jaas = "org.apache.kafka.common.security.plain.PlainLoginModule required\n %s=\"pa$$ \\\\word #1\";";

@@ -7,6 +7,7 @@ import io.kagami.it.support.Cli;
 import io.kagami.it.support.EmbeddedBroker;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
+import io.kagami.it.support.FullTier;
 import io.kagami.it.support.KagamiCluster;
 import io.kagami.it.support.Ports;
 import java.io.IOException;
@@ -36,6 +37,7 @@ class AdminCommandsIT {
     }
 
     @Test
+    @FullTier
     void aCreatedUserLogsInUntilItIsDeleted(@TempDir Path dir) throws IOException {
         String plain = "127.0.0.1:" + Ports.free();
         String sasl = "127.0.0.1:" + Ports.free();
@@ -104,6 +106,7 @@ class AdminCommandsIT {
     }
 
     @Test
+    @FullTier
     void anUncleanElectionEndsAnOutageAndAPreferredOneRestoresTheLeader() throws Exception {
         try (KagamiCluster cluster = KagamiCluster.stopped("elect", 1, KagamiCluster.SHORT_SESSIONS)) {
             cluster.join(2, KagamiCluster.BROKER);

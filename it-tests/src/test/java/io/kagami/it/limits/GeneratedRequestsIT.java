@@ -74,6 +74,7 @@ class GeneratedRequestsIT {
     private PopulatedBroker broker;
 
     @Test
+    @FullTier
     void aSampleOfTheRequestsLeavesTheBrokerServing() throws IOException {
         run(apis(), 1, 1);
     }

@@ -102,6 +102,7 @@ class InspectionIT {
     }
 
     @Test
+    @FullTier
     void verifyLocatesAFlippedByteAndAMissingBatch() throws IOException {
         mirror("damaged");
         Fill.create(source, "damaged-keys", 1, Map.of("cleanup.policy", "compact"));
@@ -144,6 +145,7 @@ class InspectionIT {
     }
 
     @Test
+    @FullTier
     void verifyFindsAKeyThatTheSourceHasDeleted() throws IOException {
         String topic = "undeleted";
         Fill.create(source, topic, 1, Map.of("cleanup.policy", "compact", "min.cleanable.dirty.ratio", "0.01"));
@@ -171,6 +173,7 @@ class InspectionIT {
     }
 
     @Test
+    @FullTier
     void verifyFindsNoDifferenceInACompactedTopicThatIsBeingWritten() {
         String topic = "verified-compacted";
         Fill.create(source, topic, 1, Map.of("cleanup.policy", "compact", "segment.ms", "300"));
@@ -213,6 +216,7 @@ class InspectionIT {
     }
 
     @Test
+    @FullTier
     void anAbandonedGroupIsNoDifferenceAndANewPartitionIsNotReady() {
         String topic = "abandoned";
         Fill.create(source, topic, 1, Map.of());

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.it.support.EmbeddedBroker;
 import io.kagami.it.support.Fill;
+import io.kagami.it.support.FullTier;
 import io.kagami.it.support.Operator;
 import io.kagami.it.support.Ports;
 import io.kagami.it.support.RawKafka;
@@ -95,6 +96,7 @@ class PushIT {
     }
 
     @Test
+    @FullTier
     void aPushNeedsReadAndAHandoverNeedsAlterOnTheTopic() {
         String topic = "push-rights";
         Fill.create(KAGAMI, topic, 1, Map.of());

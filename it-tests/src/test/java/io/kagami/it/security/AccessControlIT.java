@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.it.support.Cli;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
+import io.kagami.it.support.FullTier;
 import io.kagami.it.support.Operator;
 import io.kagami.it.support.Ports;
 import io.kagami.it.support.security.ClientProperties;
@@ -120,6 +121,7 @@ class AccessControlIT {
     }
 
     @Test
+    @FullTier
     void startingAScrubNeedsAlterOnTheClusterAndIsAudited() throws Exception {
         try (Operator user = new Operator(kagami.scramClient("scrubber"))) {
             acls("--add --cluster --allow-principal User:scrubber --operation Describe")
@@ -246,6 +248,7 @@ class AccessControlIT {
     }
 
     @Test
+    @FullTier
     void aRegexSubscriptionAndARunningConsumerFollowTheAcls() throws Exception {
         Fill.one(kagami.process().bootstrap(), "regex-a", "regex-b");
         TestAcls.create(kagami.admin(), "ALLOW regex READ GROUP regex", "ALLOW regex READ TOPIC regex-a");
@@ -265,6 +268,7 @@ class AccessControlIT {
     }
 
     @Test
+    @FullTier
     void credentialsAclsAndQuotasSurviveAKill() throws Exception {
         ClientProperties client = kagami.scramClient("durable");
         kagami.allowAll("durable", "durable");

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
+import io.kagami.it.support.FullTier;
 import io.kagami.it.support.Operator;
 import io.kagami.it.support.Seed;
 import io.kagami.it.support.TestDirs;
@@ -142,6 +143,7 @@ class AuthenticationIT {
     }
 
     @Test
+    @FullTier
     void aClientIdOfTheMaximumLengthCanLogIn() throws Exception {
         ClientProperties client = kagami.client("SASL_SSL").with(kagami.createUser("SCRAM-SHA-512", "long-id"));
         kagami.allowAll("long-id", "long-id");
@@ -193,6 +195,7 @@ class AuthenticationIT {
     }
 
     @Test
+    @FullTier
     void aRenewedCertificateIsServedAndAMismatchedOneIsNot() throws Exception {
         KeyMaterial second = kagami.ca().issue("second", "localhost");
         Files.writeString(renewedStore, kagami.ca().root().keyPem() + second.certificatePem());
@@ -315,6 +318,7 @@ class AuthenticationIT {
     }
 
     @Test
+    @FullTier
     void aThousandSlowOrOversizedConnectionsAreClosedWhileClientsAreServed() throws Exception {
         byte[] almostWhole = ByteBuffer.allocate(65_000).putInt(65_536).array();
         byte[] huge = ByteBuffer.allocate(8).putInt(100 << 20).array();

@@ -11,6 +11,7 @@ import io.kagami.broker.network.check.NodeFinding;
 import io.kagami.broker.security.certificate.ListenerCertificates;
 import io.kagami.broker.security.certificate.MirrorCertificates;
 import io.kagami.it.support.Eventually;
+import io.kagami.it.support.FullTier;
 import io.kagami.it.support.security.CertificateAuthority;
 import io.kagami.it.support.security.KeyMaterial;
 import io.kagami.mirror.MirrorSpec;
@@ -154,6 +155,7 @@ class CertificatesTest {
     }
 
     @Test
+    @FullTier
     void noStepOfARolloverOvertakesAnotherNode() throws Exception {
         Node fast = new Node(oldKey, oldCa);
         Node slow = new Node(oldKey, oldCa);
@@ -167,6 +169,7 @@ class CertificatesTest {
     }
 
     @Test
+    @FullTier
     void aNodeThatIsDownHoldsUpNothingButAnIsolatedNodeOnlyRenews() throws Exception {
         Node node = new Node(oldKey, oldCa);
         new Node(oldKey, oldCa).listener.close().sync();
@@ -221,6 +224,7 @@ class CertificatesTest {
     }
 
     @Test
+    @FullTier
     void aClientListenerReportsAMissingHostANewCaAndAHeldRenewal() throws Exception {
         Node node = new Node(oldCa.issueEc(HOST, "elsewhere"), oldCa);
         try (ListenerCertificates certificates = new ListenerCertificates(node.config, InstantSource.system())) {
@@ -275,6 +279,7 @@ class CertificatesTest {
     }
 
     @Test
+    @FullTier
     void anAliasMayBeUnusedButEveryServerCounts() throws Exception {
         CertificateAuthority expired = new CertificateAuthority(dir, "expired", Duration.ofDays(-1));
         Instant now = Instant.now();
@@ -297,6 +302,7 @@ class CertificatesTest {
         "77,2,WARNING,CERTIFICATE_EXPIRING",
         "91,2,ERROR,CERTIFICATE_EXPIRED"
     })
+    @FullTier
     void listenersShareTheFindingsOfTheirCertificateAndItsCa(int days, int count, Severity severity, StatusCode code)
             throws Exception {
         BrokerConfig config = new Node(oldKey, oldCa).config;

@@ -9,6 +9,7 @@ import io.kagami.cli.view.Screen;
 import io.kagami.it.support.EmbeddedBroker;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
+import io.kagami.it.support.FullTier;
 import io.kagami.it.support.Ports;
 import io.kagami.it.support.TestDirs;
 import io.kagami.it.support.security.Canary;
@@ -145,6 +146,7 @@ class LoginCheckIT {
     }
 
     @Test
+    @FullTier
     void anImportedUserIsCheckedThroughAnOutageARestartAndAFailover() throws Exception {
         ca = new CertificateAuthority(dir, "ca");
         try (Side kagami = new Side("outage-destination", Map.of("ssl.principal.mapping.rules", "DEFAULT"))) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
+import io.kagami.it.support.FullTier;
 import io.kagami.it.support.TestDirs;
 import io.kagami.it.support.security.Canary;
 import io.kagami.it.support.security.ClientProperties;
@@ -123,6 +124,7 @@ class LoginPluginIT {
     }
 
     @Test
+    @FullTier
     void aCertificateWithoutAPrincipalIsNotServed() throws Exception {
         try (Admin admin = Admin.create(certificate("no-principal").configs())) {
             Future<?> topics = admin.listTopics().names();
@@ -159,6 +161,7 @@ class LoginPluginIT {
     }
 
     @Test
+    @FullTier
     void hungLoginsAreDisconnectedWhileSixHundredSlowOnesGetIn() throws Exception {
         List<Future<?>> hung = new ArrayList<>();
         try (RawSasl session = new RawSasl(kagami.port("OTHER"))) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.it.support.EmbeddedBroker;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
+import io.kagami.it.support.FullTier;
 import io.kagami.it.support.Operator;
 import io.kagami.it.support.Ports;
 import io.kagami.it.support.TestDirs;
@@ -177,6 +178,7 @@ class OAuthSessionsIT {
     }
 
     @Test
+    @FullTier
     void aMirrorOutlivesItsTokensAndARotationOfTheirKey() throws Exception {
         String client = TokenServer.SHORT_LIVED_CLIENT;
         String source = "127.0.0.1:" + PLAINTEXT;

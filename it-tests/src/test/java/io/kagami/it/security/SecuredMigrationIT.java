@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
+import io.kagami.it.support.FullTier;
 import io.kagami.it.support.Operator;
 import io.kagami.it.support.security.ClientProperties;
 import io.kagami.it.support.security.SecuredClients;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Migrates a secured Kafka to a secured Kagami with two mirrors and the default sync interval. */
+@FullTier
 class SecuredMigrationIT {
     private static final String SHARED = "ALLOW auditor DESCRIBE TOPIC shared";
     private static final String MANUAL = "ALLOW local READ TOPIC orders";

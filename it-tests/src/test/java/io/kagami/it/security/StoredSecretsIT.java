@@ -57,7 +57,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * original configuration also used. Every address and URL belongs to one of this test's servers.
  */
 class StoredSecretsIT {
-    private static final int QUICK_HISTORIES = 15;
+    private static final int QUICK_HISTORIES = 3;
     private static final int CHANGES_PER_HISTORY = 4;
     private static final String MIRROR = "m";
     /** Part of every stored credential, and of no value that is drawn. */

@@ -72,6 +72,7 @@ class FormatVersionsIT {
     }
 
     @Test
+    @FullTier
     void storedMirrorsThatCannotStartFailAloneAndCanBeAlteredOrDeleted() throws IOException {
         try (KagamiProcess source = FormatFixtures.open("source");
                 KagamiProcess kagami = FormatFixtures.open("unstartable")) {
@@ -162,6 +163,7 @@ class FormatVersionsIT {
     }
 
     @Test
+    @FullTier
     void version6KeepsWhatTheStartPositionLeftOut() throws IOException {
         try (KagamiProcess kagami = FormatFixtures.open(6, "latest");
                 Operator operator = new Operator(kagami)) {
@@ -175,6 +177,7 @@ class FormatVersionsIT {
     }
 
     @Test
+    @FullTier
     void version7ContinuesToForwardAndToPush() throws IOException {
         try (KagamiProcess source = FormatFixtures.open(7, "source");
                 KagamiProcess kagami = FormatFixtures.open(7, "moving");
@@ -200,6 +203,7 @@ class FormatVersionsIT {
     }
 
     @Test
+    @FullTier
     void version8KeepsItsHeldAndRetainedRecordsAndItsCut() throws IOException {
         try (KagamiProcess source = FormatFixtures.open(8, "source");
                 KagamiProcess kagami = FormatFixtures.open(8, "standby");
@@ -311,6 +315,7 @@ class FormatVersionsIT {
     }
 
     @Test
+    @FullTier
     void version3KeepsItsCredentialsAclsAndQuotas() throws Exception {
         try (SecuredKagami kagami = new SecuredKagami("format-3").scramListener()) {
             FormatFixtures.unzip(3, "secured", kagami.process());
@@ -336,6 +341,7 @@ class FormatVersionsIT {
     }
 
     @Test
+    @FullTier
     void version2KeepsItsSecretsAndItsRecoveredMirror() throws IOException {
         try (KagamiProcess source = FormatFixtures.open("source");
                 KagamiProcess kagami = FormatFixtures.open(2, "upgraded");

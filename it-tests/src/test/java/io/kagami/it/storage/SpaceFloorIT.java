@@ -150,6 +150,7 @@ class SpaceFloorIT {
     }
 
     @Test
+    @FullTier
     void aFullNodeRestartsServesReadsDeletesMirroredRecordsAndResumes() throws Exception {
         mirrorTo(1);
         assertThatThrownBy(() -> deleteRecords(4)).isInstanceOf(InvalidRequestException.class);

@@ -17,10 +17,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.message.RequestHeaderData;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+@Tag("sampled")
 class DecodeBudgetTest {
     /** Without leak detection, whose records would be measured too. */
     private static final UnpooledByteBufAllocator MEMORY = new UnpooledByteBufAllocator(true, true);
@@ -33,6 +35,14 @@ class DecodeBudgetTest {
 
     static List<RoundTripTest.Row> everyApiAndVersion() {
         return RoundTripTest.everyApiAndVersion().toList();
+    }
+
+    /** The quick tier fills only the frames of each API's latest version. */
+    static List<RoundTripTest.Row> filledVersions() {
+        return RoundTripTest.everyApiAndVersion()
+                .filter(row -> Boolean.getBoolean("test.full")
+                        || row.version() == row.api().max())
+                .toList();
     }
 
     @ParameterizedTest
@@ -66,7 +76,7 @@ class DecodeBudgetTest {
 
     /** For each array of each request: as many of the cheapest elements as make a frame of about 64 KiB. */
     @ParameterizedTest
-    @MethodSource("everyApiAndVersion")
+    @MethodSource("filledVersions")
     void theWorstFrameAllocatesAtMostItsBudget(RoundTripTest.Row row) {
         Shape.Struct shape = (Shape.Struct) Shapes.request(row.api().key(), row.version());
         int paths = arrays(shape);
@@ -92,7 +102,7 @@ class DecodeBudgetTest {
 
     /** Applications name their topics, groups and clients as shortly as they like, and ask for thousands at once. */
     @ParameterizedTest
-    @MethodSource("everyApiAndVersion")
+    @MethodSource("filledVersions")
     void manyShortNamesAreNoAttack(RoundTripTest.Row row) {
         Shape.Struct shape = (Shape.Struct) Shapes.request(row.api().key(), row.version());
         for (int wide = 0; wide < arrays(shape); wide++) {

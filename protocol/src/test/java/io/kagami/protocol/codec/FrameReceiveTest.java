@@ -27,11 +27,13 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("sampled")
 class FrameReceiveTest {
-    private static final int FRAMES = 60;
+    private static final int FRAMES = Boolean.getBoolean("test.full") ? 60 : 15;
 
     private final BlockingQueue<ByteBuf> arrived = new LinkedBlockingQueue<>();
     private EventLoopGroup group;

@@ -17,6 +17,7 @@ import java.util.function.IntFunction;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -66,6 +67,7 @@ class HashKeyTest {
     }
 
     @Test
+    @Tag("full")
     void honestNamesPassHoweverMany() {
         Random random = new Random(3);
         for (int count : new int[] {1, 63, 64, 65, 401, 480, 503, 961, 1_000, 1_001, 5_000, 14_700, 20_000}) {

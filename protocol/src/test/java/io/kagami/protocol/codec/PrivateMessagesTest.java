@@ -28,10 +28,12 @@ import java.util.Random;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
+@Tag("sampled")
 class PrivateMessagesTest {
     private static final long SEED = Long.getLong("seed", 1);
     private final Random random = new Random(SEED);
@@ -39,7 +41,7 @@ class PrivateMessagesTest {
     @ParameterizedTest
     @EnumSource
     void everyBodyArrivesAsItWasSent(PrivateApi api) throws Exception {
-        for (int round = 0; round < 20; round++) {
+        for (int round = 0; round < (Boolean.getBoolean("test.full") ? 20 : 5); round++) {
             Body request = (Body) sample(api.requestType());
             assertThat(overTheWire(PrivateMessages.request(api, request), true))
                     .as("seed %d", SEED)

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /** Runs a {@link Scenario} for each of {@code -Dseeds} seeds from {@code -Dseed} on. {@code -Dtrace=true} prints every message and fault. */
 class RaftSimulationTest {
     private static final int SEEDS = 200;
-    private static final int QUICK_SEEDS = 40;
+    private static final int QUICK_SEEDS = 10;
     private static final int SEEDS_FOR_PLANTED_FAULT_MAX = 500;
 
     static Map<String, Integer> run(long seed) {

@@ -14,12 +14,14 @@ import java.util.List;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Loses power at every operation of a disk, also while recovering, and checks after each start: every acknowledged entry is there at its
  * index, nothing is there that was not proposed, in the order of the proposals, terms only grow. Replay one run with {@code -Dseed=}.
  */
+@Tag("sampled")
 class PowerLossTest {
     private static final RaftConfig CONFIG = RaftConfig.single(new Node(1, new UUID(1, 1), ""))
             .withLimits(new RaftConfig.Limits(4096, 64, 8192, 9, 100_000, 64));
@@ -127,7 +129,7 @@ class PowerLossTest {
     @Test
     void everyAcknowledgedEntryIsFoundAgainWhereverThePowerGoes() {
         long base = baseSeed();
-        int rounds = Integer.getInteger("rounds", 10);
+        int rounds = Integer.getInteger("rounds", Boolean.getBoolean("test.full") ? 10 : 3);
         System.out.println("seeds " + base + " to " + (base + rounds - 1));
         for (long seed = base; seed < base + rounds; seed++) {
             int operations = operationsOfOneLife(seed);

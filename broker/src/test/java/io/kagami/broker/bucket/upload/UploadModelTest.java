@@ -13,13 +13,15 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Changes a log at random before, between and after the steps of rounds. Whenever a head is reported as reached, it must be the marked log. */
+@Tag("sampled")
 class UploadModelTest {
-    private static final int SEEDS = Integer.getInteger("seeds", 4);
+    private static final int SEEDS = Integer.getInteger("seeds", Boolean.getBoolean("test.full") ? 4 : 1);
     private static final int ROUNDS = 60;
 
     @TempDir

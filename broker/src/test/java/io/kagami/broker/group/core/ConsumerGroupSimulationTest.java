@@ -17,6 +17,7 @@ import java.util.stream.LongStream;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -24,8 +25,9 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Members that join, leave, crash, lag and change their minds, topics that come, grow and go, answers that get lost, and a coordinator that
  * crashes. {@code -Dseed=} replays one run.
  */
+@Tag("sampled")
 class ConsumerGroupSimulationTest {
-    private static final int RUNS = 200;
+    private static final int RUNS = Boolean.getBoolean("test.full") ? 200 : 30;
     private static final int STEPS = 300;
     private static final String GROUP = "g";
     private static final String[] TOPICS = {"t-a", "t-b", "t-c"};

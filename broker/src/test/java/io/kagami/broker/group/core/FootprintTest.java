@@ -36,9 +36,11 @@ import org.apache.kafka.common.message.SyncGroupRequestData.SyncGroupRequestAssi
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.MessageUtil;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The size of a shard, and what it does when it may not grow. {@code -Dseed=} replays one history. */
+@Tag("sampled")
 class FootprintTest {
     private static final Errors NO_ROOM = Errors.COORDINATOR_NOT_AVAILABLE;
     private static final List<String> GROUPS = List.of("a", "b");
@@ -188,6 +190,7 @@ class FootprintTest {
     }
 
     @Test
+    @Tag("full")
     void largeRealUseFitsTheLimitOfTheSmallestHeap() {
         for (int group = 0; group < 10_000; group++) {
             for (int topic = 0; topic < 10; topic++) {
@@ -206,7 +209,8 @@ class FootprintTest {
     @Test
     void theSumEqualsARecountAfterAnyHistory() {
         Long fixed = Long.getLong("seed");
-        (fixed != null ? LongStream.of(fixed) : new Random(1).longs(200)).forEach(this::history);
+        (fixed != null ? LongStream.of(fixed) : new Random(1).longs(Boolean.getBoolean("test.full") ? 200 : 50))
+                .forEach(this::history);
         if (fixed == null) {
             assertThat(conversions).containsExactlyInAnyOrder("to classic", "to consumer");
         }

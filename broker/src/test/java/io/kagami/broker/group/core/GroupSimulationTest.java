@@ -20,14 +20,16 @@ import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Clients without manners against a shard, with a clock of their own. {@code -Dseed=} replays one run. */
+@Tag("sampled")
 class GroupSimulationTest {
     private static final int STEPS = 400;
-    private static final int RUNS = 150;
+    private static final int RUNS = Boolean.getBoolean("test.full") ? 150 : 30;
     private static final String[] GROUPS = {"a", "b"};
 
     private final ShardDriver driver = new ShardDriver();

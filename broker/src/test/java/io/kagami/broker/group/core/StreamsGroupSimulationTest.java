@@ -14,6 +14,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Subtopology;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -64,7 +65,7 @@ class StreamsGroupSimulationTest {
         }
     }
 
-    @Property(tries = 100, seed = "1")
+    @Property(tries = 20, seed = "1")
     void noTaskRunsTwiceAndTheGroupSettles(@ForAll long seed) {
         Random random = new Random(seed);
         ShardDriver driver = StreamsRequests.driver();
@@ -119,6 +120,12 @@ class StreamsGroupSimulationTest {
                                         > 1
                                 ? TASKS
                                 : 0);
+    }
+
+    @Property(tries = 100, seed = "1")
+    @Tag("full")
+    void moreSeedsPass(@ForAll long seed) {
+        noTaskRunsTwiceAndTheGroupSettles(seed);
     }
 
     private static void assertExclusive(List<Client> clients) {

@@ -9,8 +9,10 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("sampled")
 class TopicChangeTest {
     private static final int NAMES = 300;
 
@@ -30,7 +32,7 @@ class TopicChangeTest {
     void findsWhatAFullComparisonFinds() {
         Random random = new Random(1);
         List<ClusterState> history = new ArrayList<>(List.of(ClusterState.EMPTY));
-        for (int step = 0; step < 1000; step++) {
+        for (int step = 0; step < (Boolean.getBoolean("test.full") ? 1000 : 150); step++) {
             int number = random.nextInt(NAMES);
             ClusterRecord record =
                     switch (random.nextInt(4)) {

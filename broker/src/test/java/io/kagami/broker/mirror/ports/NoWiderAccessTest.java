@@ -39,12 +39,14 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Draws ACLs, settings, filters and histories of two mirrors, and compares every decision with that of Kafka's authorizer on the source.
  * {@code -Dseeds} runs more seeds, and {@code -Dseed} one.
  */
+@Tag("sampled")
 class NoWiderAccessTest {
     private static final int STEPS = 24;
     private static final List<String> NAMES = List.of("a", "ab", "abc", "b");
@@ -92,7 +94,9 @@ class NoWiderAccessTest {
 
     private void runSeeds(boolean plain) throws UnknownHostException {
         long first = Long.getLong("seed", 1);
-        long count = System.getProperty("seed") != null ? 1 : Long.getLong("seeds", 100);
+        long count = System.getProperty("seed") != null
+                ? 1
+                : Long.getLong("seeds", Boolean.getBoolean("test.full") ? 100 : 30);
         for (long seed = first; seed < first + count; seed++) {
             random = new Random(new SplittableRandom(seed).nextLong());
             try {

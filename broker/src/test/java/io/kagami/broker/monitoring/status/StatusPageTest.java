@@ -37,6 +37,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -235,6 +236,7 @@ class StatusPageTest {
     }
 
     @Test
+    @Tag("full")
     void theSizeOfThePageIsBounded() {
         Notice error = StatusCode.UNCLASSIFIED.of("x".repeat(Html.TEXT_MAX + 1));
         description = CompletableFuture.completedFuture(mirror(

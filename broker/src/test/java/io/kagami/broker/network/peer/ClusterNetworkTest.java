@@ -60,6 +60,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -189,6 +190,7 @@ class ClusterNetworkTest {
 
     @ParameterizedTest
     @CsvSource({"SSL,keystore,damaged", "SSL,truststore,damaged", "SSL,keystore,expired", "SASL_SSL,keystore,deleted"})
+    @Tag("full")
     void peersUseTheStoresThatTheListenersLastAccepted(String protocol, String store, String fault) throws Exception {
         Path own = Files.copy(dir.resolve("node.p12"), dir.resolve(protocol + store + fault));
         TestNode sender = node(1, secured(protocol), "ssl." + store + ".location=" + own);
@@ -206,6 +208,7 @@ class ClusterNetworkTest {
     }
 
     @Test
+    @Tag("full")
     void peersUseARenewedStore() throws Exception {
         Path renewed = keyStore("renewed.p12", "-validity 2");
         Path own = Files.copy(dir.resolve("node.p12"), dir.resolve("own.p12"));
@@ -379,6 +382,7 @@ class ClusterNetworkTest {
     }
 
     @Test
+    @Tag("full")
     void aSilentPeerTimesOut() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             assertThat(problemOfSending(node(1), "127.0.0.1:" + silent.getLocalPort()))
@@ -477,6 +481,7 @@ class ClusterNetworkTest {
 
     @ParameterizedTest
     @CsvSource({"PLAINTEXT", "SSL", "SASL_SSL"})
+    @Tag("full")
     void aBrokerWithoutAControllerListenerReceivesFromTheNodesThatItContacts(String protocol) throws IOException {
         String settings = protocol.equals("PLAINTEXT") ? "" : secured(protocol);
         TestNode controller = node(1, settings);

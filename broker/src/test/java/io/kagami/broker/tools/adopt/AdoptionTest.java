@@ -33,6 +33,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -328,6 +329,7 @@ class AdoptionTest {
     /** Any byte of any batch but the last one: what is behind it would be missing without a word. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("full")
     void damageInTheMiddleOfTheMetadataLogIsRefusedAndNamed(boolean clean) throws IOException {
         Path log = source.resolve(METADATA).resolve("00000000000000000000.log");
         byte[] bytes = Files.readAllBytes(log);

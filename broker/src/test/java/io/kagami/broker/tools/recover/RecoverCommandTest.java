@@ -60,6 +60,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -288,6 +289,7 @@ class RecoverCommandTest {
     }
 
     @Test
+    @Tag("full")
     void aNamedSurvivorRejoinsWithItsData() throws Exception {
         start(1, 2, 3);
         create(new NewTopic("shared", Map.of(0, List.of(3, 2, 1))), new NewTopic("apart", Map.of(0, List.of(3, 2))));

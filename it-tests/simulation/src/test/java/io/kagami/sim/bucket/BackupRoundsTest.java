@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -295,6 +296,7 @@ class BackupRoundsTest {
     }
 
     @Test
+    @Tag("full")
     void pointsThatArriveLateAreNotForeign() {
         settings.put("bucket.interval.ms", "200");
         simulate(() -> {

@@ -48,6 +48,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -262,6 +263,7 @@ class BucketRecoveryTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void aCrashLeavesNoHalfClusterAndARepeatFinishes(boolean lazy) {
         lazily = lazy;
         simulate(1, () -> {
@@ -302,6 +304,7 @@ class BucketRecoveryTest {
     }
 
     @Test
+    @Tag("full")
     void oneNodeTakesWritesDespiteItsMinimumIsrAndGrowsToThreeReplicas() {
         settings.putAll(Map.of("min.insync.replicas", "2", "default.replication.factor", "3"));
         simulate(3, () -> {
@@ -361,6 +364,7 @@ class BucketRecoveryTest {
     /** Each complete point that is stored during the command, with slow disks, becomes writable with the same records. */
     @ParameterizedTest
     @ValueSource(strings = {"failover", "drain", "restore", "handover", "forward"})
+    @Tag("full")
     void aPointInTheMiddleOfACommandOpens(String command) {
         simulate(1, () -> {
             Operator operator = mirror.operator;

@@ -21,6 +21,7 @@ import io.kagami.sim.world.Node;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class OffloadRepairTest {
@@ -150,6 +151,7 @@ class OffloadRepairTest {
     }
 
     @Test
+    @Tag("full")
     void consumersPassALossOnlyAfterItsAcknowledgement() {
         OffloadWorld.simulate(3, site -> {
             MirrorWorld mirror = site.mirror;

@@ -23,6 +23,7 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -162,6 +163,7 @@ class ChangingTopicsTest {
 
     @ParameterizedTest
     @CsvSource({"1, 1, 22", "3, 2, 9"})
+    @Tag("full")
     void theCutStaysRecentAndExact(int nodes, int version, int changes) {
         simulate(nodes, version, () -> {
             Pipelines pipelines = new Pipelines(world, target, transactions, PipelineMix.steady(version, -1));
@@ -202,6 +204,7 @@ class ChangingTopicsTest {
     /** The job is in its second transaction throughout, so OffsetFetch withholds its offset from each successor. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
+    @Tag("full")
     void aNewCoordinatorDoesNotWaitForTheOpenTransaction(int version) {
         simulate(3, version, () -> {
             source.create("t-credits", 1);
@@ -369,6 +372,7 @@ class ChangingTopicsTest {
     }
 
     @Test
+    @Tag("full")
     void aTopicThatWasNeverMirroredIsNamedForTenMinutes() {
         simulate(1, 2, () -> {
             world.configs.put("failover.mode", "consistent");

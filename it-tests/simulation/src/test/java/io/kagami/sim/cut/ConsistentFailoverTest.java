@@ -305,6 +305,7 @@ class ConsistentFailoverTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
+    @Tag("full")
     void theCutOutlastsARestartWithADeadSource(int nodes) {
         simulate(nodes, PipelineMix.steady(2, -1), () -> {
             startWithCut();
@@ -456,6 +457,7 @@ class ConsistentFailoverTest {
 
     @ParameterizedTest
     @CsvSource({"1,1", "3,2"})
+    @Tag("full")
     void theCutOutlastsAPurgeOfUnmirroredRecords(int nodes, int version) {
         simulate(nodes, PipelineMix.steady(version, -1), () -> {
             startWithCut();

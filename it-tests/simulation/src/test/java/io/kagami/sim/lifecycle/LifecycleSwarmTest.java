@@ -6,6 +6,7 @@ import io.kagami.sim.Seeds;
 import io.kagami.sim.cut.CutAudit.Fact;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class LifecycleSwarmTest {
@@ -16,6 +17,21 @@ class LifecycleSwarmTest {
     private static final int STORED_SEEDS = 8;
 
     @Test
+    void theFirstSeedsPass() {
+        Seeds.first(seed -> LifecycleSwarm.run(seed, outcome -> {}, new CutTally()));
+    }
+
+    @Test
+    void theFirstSeedsOfEachVariantPass() {
+        Seeds.first(seed -> {
+            LifecycleSwarm.runMistakes(seed, fate -> {});
+            LifecycleSwarm.runStored(seed, new CutTally());
+            LifecycleSwarm.runBrief(seed, new CutTally());
+        });
+    }
+
+    @Test
+    @Tag("full")
     void applicationsGetWhatTheyWereToldWhateverTheOperatorDoes() {
         CutTally tally = new CutTally();
         try {
@@ -26,11 +42,13 @@ class LifecycleSwarmTest {
     }
 
     @Test
+    @Tag("full")
     void mistakesOnTheSourceDestroyNoLastCopy() {
         Seeds.explore(MISTAKE_SEEDS, SEEDS_MAX, LastCopyAudit.Fate.class, LifecycleSwarm::runMistakes);
     }
 
     @Test
+    @Tag("full")
     void storedFailoverKeepsWhatTheCheckHasStated() {
         CutTally tally = new CutTally();
         try {
@@ -44,6 +62,7 @@ class LifecycleSwarmTest {
     }
 
     @Test
+    @Tag("full")
     void noReceiptClaimsACutFalsely() {
         CutTally tally = new CutTally();
         List<Long> hashes = new ArrayList<>();

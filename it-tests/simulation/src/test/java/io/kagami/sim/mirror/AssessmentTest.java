@@ -28,6 +28,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -92,6 +93,7 @@ class AssessmentTest {
 
     @ParameterizedTest
     @MethodSource("changes")
+    @Tag("full")
     void aTopicThatChangesAsTheSourceDiesDoesNotBlockAll(String mode, Change change) {
         simulate(1, 3, Map.of(), world -> {
             world.configs.put("failover.offset.gap", "auto");
@@ -194,6 +196,7 @@ class AssessmentTest {
 
     @ParameterizedTest
     @CsvSource({"false, false", "true, false", "false, true"})
+    @Tag("full")
     void truncatedOffsetsAreNoLagAndCommitsWithoutOffsetsAreLost(boolean withOffsets, boolean crashes) {
         simulate(1, crashes ? 1 : 3, Map.of(), world -> {
             TransactionalId producer = mirror(world, "consistent");

@@ -22,6 +22,7 @@ import org.apache.kafka.common.message.AlterShareGroupOffsetsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -371,6 +372,7 @@ class CutSelectionsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void aPartitionWithoutALeaderKeepsNoOtherReadOnly(boolean duringStop) {
         simulate(3, Map.of("default.replication.factor", "1"), () -> {
             Node victim = world.leader("debits", 0);

@@ -19,6 +19,7 @@ import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The sync of group configs. */
@@ -95,6 +96,7 @@ class GroupConfigsTest {
     }
 
     @Test
+    @Tag("full")
     void aClientsValueOrElseTheSourcesAppliesAfterAnyChangesAndCrashes() {
         simulate(2, 3, Map.of(), world -> {
             start(world, Map.of(), "g0", "g1");

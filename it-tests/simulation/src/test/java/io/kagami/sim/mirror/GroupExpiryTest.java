@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -73,6 +74,7 @@ class GroupExpiryTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
+    @Tag("full")
     void unusedOffsetsAndTheirRowsExpireOnTimeDespiteARestart(int nodes) {
         simulate(nodes, () -> {
             commitOnSource("moved", 5);

@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The admission of a group, and the write-back of its offsets. */
 class GroupMoveTest extends GroupMoveFixture {
     @Test
+    @Tag("full")
     void aGroupMovesBackAndForthWhileNodesFail() {
         simulate(3, 3, () -> {
             for (int offset = 5; offset < 30; offset += 10) {
@@ -151,6 +152,7 @@ class GroupMoveTest extends GroupMoveFixture {
 
     @ParameterizedTest
     @CsvSource({"25, true", "25, false", "3, true", "3, false", "9, false", "9, true", "10, true"})
+    @Tag("full")
     void anOffsetThatSomebodyElseHasCommittedOnTheSourceWins(long foreign, boolean duringOutage) {
         simulate(2, 1, () -> {
             leaveSource(7);

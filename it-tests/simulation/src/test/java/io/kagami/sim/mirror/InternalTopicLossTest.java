@@ -7,6 +7,7 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.sim.world.NodeFiles;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,6 +24,7 @@ class InternalTopicLossTest extends DamageScenarios {
 
     @ParameterizedTest
     @CsvSource({"1, __mirror_state", "3, __mirror_state", "1, __consumer_offsets", "3, __consumer_offsets"})
+    @Tag("full")
     void aPassedCheckHoldsAfterARestartWithoutTheSource(int nodes, String topic) {
         settings.put("offsets.topic.num.partitions", "1");
         settings.put("mirror.state.topic.num.partitions", "1");

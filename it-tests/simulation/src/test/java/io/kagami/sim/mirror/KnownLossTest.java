@@ -13,6 +13,7 @@ import io.kagami.sim.source.SourceLog;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -39,6 +40,7 @@ class KnownLossTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("full")
     void itSurvivesKillsAndOtherClocks(boolean allNodes) {
         MirrorWorld.simulate(1, 3, ONE_SHARD, world -> {
             world.world.nodes().forEach(node -> node.machine().setClock(-40_000L * node.id()));

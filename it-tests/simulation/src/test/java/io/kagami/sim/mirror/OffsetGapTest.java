@@ -31,6 +31,7 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -155,6 +156,7 @@ class OffsetGapTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"t1", OwnTopics.MIRROR_STATE})
+    @Tag("full")
     void anotherLeaderOrCoordinatorLeavesTheSameGap(String ledTopic) {
         MirrorWorld.simulate(2, 3, ONE_SHARD, world -> {
             mirrored(world);
@@ -294,6 +296,7 @@ class OffsetGapTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"start", "restore", "restore after writes"})
+    @Tag("full")
     void mirroringAgainRemovesTheGap(String how) {
         MirrorWorld.simulate(1, 3, Map.of(), world -> {
             SourceLog log = mirrored(world);

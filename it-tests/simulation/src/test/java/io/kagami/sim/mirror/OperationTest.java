@@ -28,6 +28,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Starts, stops and drains that outlast their coordinator, their client or the request timeout. */
@@ -268,6 +269,7 @@ class OperationTest {
     }
 
     @Test
+    @Tag("full")
     void theResultsOfUnknownTopicsDoNotAccumulate() {
         mirroring(1, world -> {
             String names = IntStream.range(0, 25_000).mapToObj(i -> "x" + i).collect(Collectors.joining(","));

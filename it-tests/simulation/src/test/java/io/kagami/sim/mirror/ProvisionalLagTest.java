@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Lag checkpoints that are replicated without a flush. */
@@ -126,6 +127,7 @@ class ProvisionalLagTest {
     }
 
     @Test
+    @Tag("full")
     void aPowerFailureOfAllNodesCausesNoAlarmAndNoSmallerGap() {
         simulate(6, 2, world -> {
             long end = fallBehind(world);

@@ -10,6 +10,7 @@ import io.kagami.mirror.core.stop.Receipt.PartitionReceipt;
 import io.kagami.sim.world.Node;
 import java.util.Map;
 import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ReceiptClocksTest {
     @ParameterizedTest
     @ValueSource(longs = {-100_000, 100_000})
+    @Tag("full")
     void theAgesInAReceiptDoNotDependOnTheLeadersClocks(long leadersClockMs) {
         simulate(1, 3, Map.of("mirror.state.topic.num.partitions", "1"), world -> {
             world.source.create("t0", 3);

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -56,6 +57,7 @@ class RecopyGuardTest {
 
     @ParameterizedTest
     @ValueSource(longs = {0, 2, 5, 10, 20, 50})
+    @Tag("full")
     void ofAConcurrentRecopyAndFailoverOnlyOneSucceeds(long delayMs) {
         MirrorWorld.simulate(1, 3, Map.of(), world -> {
             world.source.produce(Stops.mirrored(world), 100);

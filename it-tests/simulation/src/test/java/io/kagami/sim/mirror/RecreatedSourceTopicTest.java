@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -76,6 +77,7 @@ class RecreatedSourceTopicTest extends PartitionScenarios {
         "false, PAUSED, 3, 5",
         "false, PAUSED, 1, 90"
     })
+    @Tag("full")
     void theOldCopyKeepsItsOffsetsConfigsPartitionsAndRecords(boolean hasId, Role role, int nodes, int newBatches) {
         simulate(1, nodes, () -> {
             begin(hasId);

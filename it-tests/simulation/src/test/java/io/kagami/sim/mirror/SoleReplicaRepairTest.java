@@ -22,6 +22,7 @@ import java.util.function.Predicate;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -102,6 +103,7 @@ class SoleReplicaRepairTest extends DamageScenarios {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void theSourceRepairsWhatDecayedBeforeAStart(boolean crashed) {
         onOneNode(() -> {
             awaitCheckpoint();
@@ -297,6 +299,7 @@ class SoleReplicaRepairTest extends DamageScenarios {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void aCrashDuringARepairLosesNothing(boolean losePower) {
         CrashPoint.sweep((started, crash) -> {
             world = started;

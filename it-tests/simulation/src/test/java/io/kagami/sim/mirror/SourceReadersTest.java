@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -67,6 +68,7 @@ class SourceReadersTest extends GroupMoveFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("full")
     void aDrainWatchesAReaderWithoutMembershipThatItHasNotSeenCommit(boolean newCoordinator) {
         simulate(2, 1, () -> {
             leaveSource(7);
@@ -160,6 +162,7 @@ class SourceReadersTest extends GroupMoveFixture {
     }
 
     @Test
+    @Tag("full")
     void aDrainWaitsForAReaderWhoseGroupOnceHadMembers() {
         simulate(2, 1, () -> {
             leaveSource(7);
@@ -180,6 +183,7 @@ class SourceReadersTest extends GroupMoveFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("full")
     void theDefaultTimeoutCoversTheWatchOfAGroup(boolean newCoordinator) {
         simulate(3, 1, () -> {
             member.leave();

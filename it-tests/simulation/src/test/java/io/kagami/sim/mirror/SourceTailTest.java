@@ -31,6 +31,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -261,6 +262,7 @@ class SourceTailTest {
     }
 
     @Test
+    @Tag("full")
     void onlyRecordsAfterThePushedOnesAreATail() {
         simulate(3, () -> {
             mirror();
@@ -286,6 +288,7 @@ class SourceTailTest {
     }
 
     @Test
+    @Tag("full")
     void offsetsThatAreUsedAgainWithinOneEpochAreCountedAndSaved() {
         simulate(3, () -> {
             write(0, 300);
@@ -310,6 +313,7 @@ class SourceTailTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void aFileThatRepeatsRecordsOfAnotherNodeIsProducedThere(boolean compacts) {
         simulate(3, () -> {
             mirror();
@@ -527,6 +531,7 @@ class SourceTailTest {
     }
 
     @Test
+    @Tag("full")
     void aSalvageAfterAFailedPushListsItsFileAndSavesOnlyTheRest() {
         simulate(3, () -> {
             mirror();
@@ -543,6 +548,7 @@ class SourceTailTest {
     }
 
     @Test
+    @Tag("full")
     void aPushThatIsRepeatedOnAnotherLeaderOnlyBacksUpTheFirstFile() {
         simulate(3, () -> {
             mirror();

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.StreamSupport;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -206,6 +207,7 @@ class SyncTest {
     }
 
     @Test
+    @Tag("full")
     void groupsBeyondTheLimitOnLongIdsAreReportedAndNotStored() {
         simulate(world -> {
             create(world);

@@ -7,6 +7,7 @@ import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.SourceBroker;
 import java.util.Map;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -22,6 +23,7 @@ class UnansweredListingTest {
     @ParameterizedTest
     @EnumSource(
             names = {"DESCRIBE_USER_SCRAM_CREDENTIALS", "DESCRIBE_ACLS", "DESCRIBE_CLIENT_QUOTAS", "DESCRIBE_LOG_DIRS"})
+    @Tag("full")
     void theSourceStaysReachableAndOffsetsAreSynced(ApiKeys listing) {
         MirrorWorld.simulate(1, 1, AUTHORIZER, world -> {
             world.configs.put("quotas.sync", "true");

@@ -31,6 +31,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -82,6 +83,7 @@ class UserImportTest {
     }
 
     @Test
+    @Tag("full")
     void anInterruptedImportNeverLooksFreshAndARepeatFinishesIt() {
         Set<Errors> results = EnumSet.noneOf(Errors.class);
         MirrorWorld.simulate(2, 3, Map.of(), world -> {
@@ -118,6 +120,7 @@ class UserImportTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("full")
     void afterAMoveAnImportRevokesWithAWarningAndCanBeUndone(boolean hasClusterId) {
         MirrorWorld.simulate(1, 3, Map.of(), world -> {
             Notice advice = StatusCode.USER_IMPORT_COPIES_FENCES.of();

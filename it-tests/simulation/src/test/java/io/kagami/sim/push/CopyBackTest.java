@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -71,6 +72,7 @@ class CopyBackTest {
         "true, false, false",
         "true, true, false"
     })
+    @Tag("full")
     void aPurgeIsAGapOnlyAboveTheHandedOverRecords(boolean beforeAlignment, boolean beyond, boolean onceMirrored) {
         simulate(world -> {
             if (!onceMirrored) {
@@ -335,6 +337,7 @@ class CopyBackTest {
     }
 
     @Test
+    @Tag("full")
     void aLeaderThatMissedTheHandoverReadsFromAnotherNode() {
         simulate(3, world -> {
             EarlyOutage outage = pushed(world);

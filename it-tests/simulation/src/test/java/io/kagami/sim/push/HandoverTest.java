@@ -28,6 +28,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class HandoverTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
+    @Tag("full")
     void aTopicMakesTwoRoundTrips(int nodes) {
         simulate(nodes, world -> {
             world.configs.putAll(Map.of("message.timestamp.type", "LogAppendTime", "max.message.bytes", "2000"));
@@ -358,6 +360,7 @@ class HandoverTest {
 
     /** A step is a metadata record, or a change on the target. The last run has more steps than the handover. */
     @Test
+    @Tag("full")
     void aHandoverSurvivesACrashAtEachStep() {
         AtomicBoolean crashed = new AtomicBoolean(true);
         int steps = 0;

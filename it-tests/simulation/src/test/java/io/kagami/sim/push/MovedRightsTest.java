@@ -26,6 +26,7 @@ import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.PatternType;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -131,6 +132,7 @@ class MovedRightsTest {
     }
 
     @Test
+    @Tag("full")
     void aFailoverDuringTheCopyBackHasTheFencedRights() {
         simulate(world -> {
             Acl allow = prefixed(AclOperation.WRITE, ALLOW);

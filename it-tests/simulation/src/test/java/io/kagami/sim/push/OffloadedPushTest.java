@@ -14,6 +14,7 @@ import io.kagami.sim.world.World;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -84,6 +85,7 @@ class OffloadedPushTest {
     }
 
     @Test
+    @Tag("full")
     void theCopyBackReleasesThePins() {
         simulate(3, true, world -> {
             world.commitOffsets();
@@ -95,6 +97,7 @@ class OffloadedPushTest {
 
     @ParameterizedTest
     @CsvSource({"1, false", "3, true"})
+    @Tag("full")
     void aFailoverRestoresThePinnedRecordsAfterARestart(int nodes, boolean onceMirrored) {
         simulate(nodes, onceMirrored, world -> {
             EarlyOutage outage = handOverAndLoseTheTarget(world);

@@ -34,6 +34,7 @@ import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -45,6 +46,7 @@ class PushTest {
 
     @ParameterizedTest
     @EnumSource(names = {"REJECTED", "UNACKNOWLEDGED", "LOST_RESPONSE", "LATE"})
+    @Tag("full")
     void aFailedWriteIsNotRepeated(WriteFault fault) {
         simulate(world -> failWrites(world, fault));
     }
@@ -83,6 +85,7 @@ class PushTest {
     }
 
     @Test
+    @Tag("full")
     void aForeignWriteStopsThePushWithinFiveBatches() {
         simulate(PushTest::writeBetweenBatches);
     }
@@ -198,6 +201,7 @@ class PushTest {
 
     @ParameterizedTest
     @EnumSource(names = {"NONE", "LOST_RESPONSE"})
+    @Tag("full")
     void aMarkerInPlaceOfALostRecordIsNotTakenForCompaction(WriteFault fault) {
         simulate(world -> {
             world.configs.put("cleanup.policy", "compact");
@@ -366,6 +370,7 @@ class PushTest {
     }
 
     @Test
+    @Tag("full")
     void historyThatHasExpiredOnBothClustersIsNoDifference() {
         simulate(world -> {
             world.configs.put("retention.ms", "60000");
@@ -388,6 +393,7 @@ class PushTest {
     }
 
     @Test
+    @Tag("full")
     void aChangedRecordFailsVerify() {
         simulate(world -> {
             world.pushDrainedTopic();

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -68,6 +69,7 @@ class TargetSafetyTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void theConfigOfARevertedHandoverIsNoForeignChange(boolean handOver) {
         simulate(world -> {
             world.source.defaults.put("segment.ms", "604800000");
@@ -95,6 +97,7 @@ class TargetSafetyTest {
 
     @ParameterizedTest
     @CsvSource({"cleanup.policy, compact", "retention.ms, -1"})
+    @Tag("full")
     void aCreatedTopicKeepsItsRecordsBetweenTwoPushes(String key, String value) {
         simulate(world -> {
             world.configs.put(key, value);
@@ -199,6 +202,7 @@ class TargetSafetyTest {
     }
 
     @Test
+    @Tag("full")
     void theDryRunFindsAnAddedPartition() {
         simulate(world -> {
             world.pushDrainedTopic();

@@ -14,6 +14,7 @@ import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -135,6 +136,7 @@ class UndoTest {
 
     @ParameterizedTest
     @CsvSource({"1, false", "3, true"})
+    @Tag("full")
     void recordsThatAWrongPolicyCompactedReturn(int nodes, boolean revertedUnseen) {
         simulate(nodes, world -> {
             long offset = mirror(world);

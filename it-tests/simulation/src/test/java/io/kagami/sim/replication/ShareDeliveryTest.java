@@ -28,6 +28,7 @@ import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -122,6 +123,7 @@ class ShareDeliveryTest {
     }
 
     @Test
+    @Tag("full")
     void theLatestStartSurvivesALeaderChangeBeforeAnyAcknowledgement() {
         simulate(Map.of(), Map.of(), () -> {
             produce(2);
@@ -175,6 +177,7 @@ class ShareDeliveryTest {
     }
 
     @Test
+    @Tag("full")
     void aQuotaLimitsTheRate() {
         simulate(() -> {
             applications.admin.setDefaultQuota("consumer_byte_rate", 1_000);

@@ -14,6 +14,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -161,6 +162,7 @@ class AssignorTest {
     /** The second case exceeds the steps of the search. */
     @ParameterizedTest
     @CsvSource({"2, 30000, 1", "2000, 1, 30000"})
+    @Tag("full")
     void manyPartitionsOfOneMemberAreSpreadEvenly(int count, int topics, int each) {
         Map<Uuid, Integer> partitions = new HashMap<>();
         IntStream.range(0, topics).forEach(i -> partitions.put(new Uuid(1, i), each));

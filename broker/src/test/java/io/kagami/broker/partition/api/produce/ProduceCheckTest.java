@@ -24,6 +24,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -113,6 +114,7 @@ class ProduceCheckTest {
     }
 
     @Test
+    @Tag("full")
     void headersCountTooButTheFirstBatchIsAlwaysChecked() {
         assertThat(checkInOneRequest(emptyRecords(Codec.ZSTD, 900, 10_000), 2))
                 .containsExactly(Errors.NONE, Errors.REQUEST_TIMED_OUT);

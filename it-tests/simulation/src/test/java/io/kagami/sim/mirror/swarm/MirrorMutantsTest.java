@@ -9,6 +9,7 @@ import io.kagami.sim.world.Invariant;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -337,6 +338,7 @@ class MirrorMutantsTest extends MutantSuite {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("full")
     void theProductPasses(Scenario scenario) {
         Seeds.forEach(1, scenario::run);
     }

@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -247,6 +248,7 @@ class CutTrackerTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 30_000})
+    @Tag("full")
     void theSizeCountsTheCommitsThatWaitForAPausedPartition(int idLength) {
         settle();
         paused = OUT;
