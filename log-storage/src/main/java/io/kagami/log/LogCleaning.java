@@ -32,6 +32,9 @@ final class LogCleaning {
     /** The end of the last round that has replaced a segment, even if it was then abandoned. Writer only. */
     private long replacedTo = -1;
 
+    /** Whether the dirty segments may have a {@link #surplusBytes surplus}, however small their share is. */
+    private volatile boolean unfinished;
+
     LogCleaning(SegmentedLog log, SegmentChain chain, RecoveryPoint recovery, long cleanedTo) {
         this.log = log;
         this.chain = chain;
@@ -78,7 +81,37 @@ final class LogCleaning {
 
     private DirtyRange range(SegmentedView view, LogOptions.Compaction policy, long nowMs, long bound) {
         DirtyRange.Lags lags = new DirtyRange.Lags(policy.minLagMs(), policy.maxLagMs());
-        return DirtyRange.of(view.facts(), view.startOffset(), cleanedTo, bound, lags, nowMs);
+        DirtyRange range = DirtyRange.of(view.facts(), view.startOffset(), cleanedTo, bound, lags, nowMs);
+        return unfinished && policy.minDirtyRatio() < 1
+                ? new DirtyRange(
+                        range.firstDirtyOffset(),
+                        range.uncleanableOffset(),
+                        range.cleanBytes(),
+                        range.cleanableBytes(),
+                        true)
+                : range;
+    }
+
+    /** Makes the next compaction due, whatever the dirty ratio. */
+    void requestCompaction() {
+        unfinished = true;
+    }
+
+    /**
+     * The bytes that size retention must not count yet. A log that was filled from a copy has records that compaction had removed from the original,
+     * and deleting its oldest segments because of those would lose live keys. So a compaction that is due comes first. Writer only.
+     */
+    long surplusBytes(long nowMs) {
+        if (!log.options().compactsAndLimitsSize()) {
+            return 0;
+        }
+        LogOptions.Compaction policy = log.options().compaction();
+        SegmentedView view = log.view();
+        DirtyRange range = range(view, policy, nowMs, view.lastStableOffset());
+        if (hasEvicted()) {
+            return view.evicted().sizeInBytes() + range.cleanBytes() + range.cleanableBytes();
+        }
+        return range.isDue(policy.minDirtyRatio()) ? range.cleanableBytes() : 0;
     }
 
     /** See {@link PartitionLog#compact}. */
@@ -97,6 +130,7 @@ final class LogCleaning {
                 onWriter(writer, () -> {
                     if (swap.valid()) {
                         cleanedTo = done.cleanedTo();
+                        unfinished = done.mapFull() && log.options().compactsAndLimitsSize();
                         log.publish();
                     }
                     return null;

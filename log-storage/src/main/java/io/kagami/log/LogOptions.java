@@ -173,6 +173,11 @@ public record LogOptions(
         return with(producerExpiryMs, retention, compaction, changed, tiering);
     }
 
+    /** Whether the policy is {@code compact,delete}, with a {@code retention.bytes}. */
+    public boolean compactsAndLimitsSize() {
+        return compaction.enabled() && retention.enabled() && retention.bytes() >= 0;
+    }
+
     public LogOptions with(Tiering changed) {
         return with(producerExpiryMs, retention, compaction, flush, changed);
     }

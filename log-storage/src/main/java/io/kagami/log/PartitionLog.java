@@ -194,6 +194,9 @@ public interface PartitionLog {
     /** Ends the segment with this base offset, if it is the active one and has a batch. */
     default void rollIfActive(long baseOffset) {}
 
+    /** The log has received its batches from a copy that is never compacted. Size retention then counts them only after their compaction. */
+    default void onFilledFromCopy() {}
+
     /** Forgets producers that have been idle for as long as the options say; how many. Never one with an open transaction. */
     int expireProducers(long nowMs);
 

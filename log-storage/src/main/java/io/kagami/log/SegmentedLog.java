@@ -439,6 +439,14 @@ final class SegmentedLog implements PartitionLog {
     }
 
     @Override
+    public void onFilledFromCopy() {
+        if (options.compactsAndLimitsSize()) {
+            rollIfActive(chain.active().baseOffset());
+            cleaning.requestCompaction();
+        }
+    }
+
+    @Override
     public void truncateTo(long newEnd) {
         requireOnline();
         if (newEnd < startOffset || (newEnd == startOffset && newEnd < view.localStartOffset())) {
@@ -695,7 +703,9 @@ final class SegmentedLog implements PartitionLog {
 
     private RetentionPlan planRetention(long nowMs, long bound) {
         LogOptions.Retention policy = options.retention();
-        RetentionPlan.Limits limits = new RetentionPlan.Limits(policy.enabled(), policy.ms(), policy.bytes());
+        long bytesMax =
+                policy.bytes() + Math.min(cleaning.surplusBytes(nowMs), Long.MAX_VALUE - Math.max(0, policy.bytes()));
+        RetentionPlan.Limits limits = new RetentionPlan.Limits(policy.enabled(), policy.ms(), bytesMax);
         List<SegmentFacts> facts = view.facts();
         if (!view.evicted().isEmpty()) {
             facts.add(0, view.evicted().asSegment());

@@ -540,6 +540,48 @@ class CompactionTest {
         }
     }
 
+    /** The updates of one key make up most of the log. Without them, it is within its size limit. */
+    private void fillWithSurplus() {
+        options = new LogOptions(1_000, Long.MAX_VALUE, 0, 1 << 12)
+                .with(new LogOptions.Compaction(true, 1_000, 0, Long.MAX_VALUE, 0.9))
+                .with(new LogOptions.Retention(true, -1, 2_000, 0));
+        fresh();
+        for (int i = 0; i < 60; i++) {
+            put(i < 20 ? "k" + i : "hot", "v");
+        }
+        log.onFilledFromCopy();
+    }
+
+    @Test
+    void sizeRetentionCountsACopyOnlyAfterItsCompaction() throws IOException {
+        fillWithSurplus();
+        reopen();
+        assertThat(log.view().sizeInBytes()).isGreaterThan(4_000);
+        assertThat(log.retain(nowMs, Long.MAX_VALUE).segments()).isZero();
+        compact();
+        assertThat(log.retain(nowMs, Long.MAX_VALUE).segments()).isZero();
+        assertThat(rows()).hasSize(21);
+
+        for (int i = 0; i < 20; i++) {
+            put("new" + i, "v");
+        }
+        assertThat(log.retain(nowMs, Long.MAX_VALUE).segments())
+                .as("no compaction is due")
+                .isPositive();
+    }
+
+    @Test
+    void aCopyAfterCompactedSegmentsIsCompactedWhateverItsShare() {
+        fillWithSurplus();
+        compact();
+        for (int i = 0; i < 20; i++) {
+            put("hot", "v");
+        }
+        log.onFilledFromCopy();
+        assertThat(log.retain(nowMs, Long.MAX_VALUE).segments()).isZero();
+        assertThat(log.dirty(nowMs, Long.MAX_VALUE).orElseThrow().isDue(0.9)).isTrue();
+    }
+
     @Test
     void retentionRenamesFilesAndRemovesThemLater() throws IOException {
         options = options.with(LogOptions.Compaction.NONE).with(new LogOptions.Retention(true, 5_000, -1, 700));

@@ -157,8 +157,15 @@ public final class BrokerOptions {
 
     public LogOptions logOptions(String topic, Map<String, String> overrides) {
         BrokerConfig now = live.now();
-        return TopicConfigs.logOptions(overrides, OwnTopics.defaults(topic, now.topicDefaults()))
+        LogOptions options = TopicConfigs.logOptions(overrides, OwnTopics.defaults(topic, now.topicDefaults()))
                 .withProducerExpiryMs(live.isFrozen() ? Long.MAX_VALUE : now.producerExpiryMs());
+        return config.cleaning().enabled() ? options : options.with(neverDue(options.compaction()));
+    }
+
+    /** Size retention waits for a compaction that is due, which must not happen on a node without a cleaner. */
+    private static LogOptions.Compaction neverDue(LogOptions.Compaction policy) {
+        return new LogOptions.Compaction(
+                policy.enabled(), policy.deleteRetentionMs(), policy.minLagMs(), Long.MAX_VALUE, 1);
     }
 
     public static ConnectionLimits.Limits connectionLimits(BrokerConfig.Connections wanted) {

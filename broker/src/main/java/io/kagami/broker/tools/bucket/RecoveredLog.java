@@ -100,6 +100,7 @@ final class RecoveredLog {
                 log.resetProducers(epoch);
             }
         }
+        log.onFilledFromCopy();
         if (log.view().sizeInBytes() > 0) {
             log.force();
         }
