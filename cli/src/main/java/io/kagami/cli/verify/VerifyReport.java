@@ -124,8 +124,13 @@ public final class VerifyReport {
         List<ReplicaFinding> found = ofTopic.stream()
                 .flatMap(partition -> partition.findings().stream())
                 .toList();
+        String topic = ofTopic.get(0).range().topic();
+        if (findings(Severity.ERROR).stream()
+                .anyMatch(finding -> finding.is(FindingKind.RECORDS) && topic.equals(finding.topic()))) {
+            return "NO";
+        }
         if (!found.isEmpty()) {
-            return found.stream().anyMatch(ReplicaFinding::differs) ? "NO" : Numbers.UNKNOWN;
+            return Numbers.UNKNOWN;
         }
         if (ofTopic.stream().allMatch(partition -> partition.comparedOffsets() == 0)) {
             return nothingCompared;

@@ -162,9 +162,12 @@ public final class TopicVerification {
         if (active.isEmpty()) {
             respond();
         } else {
-            syncs.compare(active, found -> {
-                findings.addAll(found);
-                respond();
+            DeletedKeys.find(mirror, source, ranges, deleted -> {
+                findings.addAll(deleted);
+                syncs.compare(active, found -> {
+                    findings.addAll(found);
+                    respond();
+                });
             });
         }
     }
