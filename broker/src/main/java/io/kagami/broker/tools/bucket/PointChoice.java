@@ -7,10 +7,12 @@ import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.platform.Platform;
 import java.time.ZoneId;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -32,7 +34,7 @@ record PointChoice(Point point, Optional<PointKey> lastComplete) {
      */
     static PointChoice of(BucketSession session, String at, Predicate<Point> acceptable) throws BucketException {
         long nowMs = Platform.current().wallClock().millis();
-        boolean newest = at == null || at.equalsIgnoreCase("latest");
+        boolean newest = isNewest(at);
         OptionalLong time = newest ? OptionalLong.of(Long.MAX_VALUE) : Times.parse(at, nowMs, ZoneId.systemDefault());
         Optional<PointChoice> named = at == null ? Optional.empty() : named(session, at);
         if (named.isPresent() == time.isPresent()) {
@@ -66,6 +68,10 @@ record PointChoice(Point point, Optional<PointKey> lastComplete) {
         return choice;
     }
 
+    static boolean isNewest(String at) {
+        return at == null || at.equalsIgnoreCase("latest");
+    }
+
     private static Optional<PointChoice> named(BucketSession session, String at) throws BucketException {
         Optional<PointKey> key = PointKey.parse(at);
         if (key.isPresent()) {
@@ -84,7 +90,10 @@ record PointChoice(Point point, Optional<PointKey> lastComplete) {
         }
     }
 
-    /** Ends at the first later point, because a clock that was set back gives earlier times to later states. Times in the future prove nothing. */
+    /**
+     * Ends at the first later point, because a clock that was set back gives earlier times to later states. Times in the future prove nothing, and
+     * neither do those of a clock that was ahead for a while.
+     */
     private static List<PointKey> until(BucketSession session, long timeMs, long nowMs) throws BucketException {
         List<PointKey> history = session.history();
         long latestMs = Math.max(nowMs, history.get(history.size() - 1).timeMs()) + CLOCK_SKEW_MS;
@@ -93,8 +102,11 @@ record PointChoice(Point point, Optional<PointKey> lastComplete) {
                     "--at means " + Times.format(timeMs) + ", which is in the future. Add the day or the zone, as in"
                             + " 'yesterday 14:30 UTC'. This machine's zone is " + ZoneId.systemDefault() + ".");
         }
-        List<PointKey> earlier = history.stream()
-                .filter(key -> key.timeMs() <= latestMs)
+        List<PointKey> past =
+                history.stream().filter(key -> key.timeMs() <= latestMs).toList();
+        Set<PointKey> ahead = aheadOfTime(past);
+        List<PointKey> earlier = past.stream()
+                .filter(key -> key.timeMs() <= timeMs || !ahead.contains(key))
                 .takeWhile(key -> key.timeMs() <= timeMs)
                 .toList();
         if (earlier.isEmpty()) {
@@ -102,7 +114,33 @@ record PointChoice(Point point, Optional<PointKey> lastComplete) {
                     "There is no point at or before " + Times.format(timeMs) + ". The history begins at "
                             + Times.format(history.get(0).timeMs()) + ". Choose a later time, or the name of a pin.");
         }
+        long chosenRound = earlier.get(earlier.size() - 1).round();
+        if (ahead.stream().anyMatch(key -> key.timeMs() > timeMs && key.round() < chosenRound)) {
+            session.err().println("Warning: ignoring earlier points whose times come from a clock that was ahead.");
+        }
         return earlier;
+    }
+
+    /**
+     * The points between a jump of the clock and the step that has taken it back. If they outnumber the later points, the step may be the error
+     * instead. Before the first point, the jump is taken for granted.
+     */
+    private static Set<PointKey> aheadOfTime(List<PointKey> points) {
+        Set<PointKey> ahead = new HashSet<>();
+        for (int end = 1; end < points.size(); end++) {
+            long backMs = points.get(end - 1).timeMs() - points.get(end).timeMs();
+            if (backMs > CLOCK_SKEW_MS) {
+                int start = end - 1;
+                while (start > 0
+                        && points.get(start).timeMs() - points.get(start - 1).timeMs() < backMs) {
+                    start--;
+                }
+                if (end - start <= points.size() - end) {
+                    ahead.addAll(points.subList(start, end));
+                }
+            }
+        }
+        return ahead;
     }
 
     private static PointChoice newestOf(BucketSession session, List<PointKey> keys, Predicate<Point> acceptable)

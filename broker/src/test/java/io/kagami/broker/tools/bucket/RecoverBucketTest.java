@@ -412,6 +412,34 @@ class RecoverBucketTest {
         assertThat(new Points(store).pins()).extracting(Points.Pin::name).containsExactly("before");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aClockThatWasAheadHidesNoLaterPoint(boolean first) throws IOException {
+        if (!first) {
+            backup.point();
+        }
+        backup.nowMs += 18_000_000;
+        backup.point();
+        backup.nowMs -= 18_000_000;
+        backup.point();
+        backup.nowMs += 3_600_000;
+        Point wanted = backup.point();
+        backup.point();
+        assertChooses(wanted, "--at", Long.toString(wanted.key().timeMs() + 1));
+    }
+
+    @Test
+    void aClockThatIsSetBackAfterAnOutageGivesNoLaterState() throws IOException {
+        backup.point();
+        backup.nowMs += 18_000_000;
+        Point wanted = backup.point();
+        backup.point();
+        backup.point();
+        backup.nowMs -= 3_600_000;
+        backup.point();
+        assertChooses(wanted, "--at", Long.toString(wanted.key().timeMs() + 1));
+    }
+
     @Test
     void anIncompletePartitionIsAvoidedBrieflyAndOtherwiseNeedsConsent() throws IOException {
         backup.topic("other");
