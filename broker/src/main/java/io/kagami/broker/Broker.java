@@ -1,6 +1,7 @@
 package io.kagami.broker;
 
 import io.kagami.broker.BrokerConfig.Listener;
+import io.kagami.broker.bucket.download.LogRefills;
 import io.kagami.broker.bucket.read.BucketReads;
 import io.kagami.broker.bucket.store.ObjectStores;
 import io.kagami.broker.config.Addresses;
@@ -68,6 +69,7 @@ import io.kagami.protocol.status.StatusCode;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -78,6 +80,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
@@ -92,6 +95,7 @@ public final class Broker implements AutoCloseable {
     public static final String PORTS_FILE = Addresses.PORTS_FILE;
 
     private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
+    private static final long REFILL_POLL_NANOS = 50_000_000;
 
     /** What is read at the start alone; the rest is in {@link #live}. */
     private final BrokerConfig config;
@@ -258,6 +262,7 @@ public final class Broker implements AutoCloseable {
         started.add("partitions", partitions::close);
         Optional<BucketReads> reads = bucketReads(disks);
         reads.ifPresent(bucket -> partitions.readEvictedFrom(bucket::log));
+        reads.ifPresent(bucket -> partitions.refillWith(started.add("log refills", new LogRefills(bucket.store()))));
         partitions.watch(cluster::applied);
         cluster.prepare((before, after) -> {
             live.adopt(after);
@@ -284,6 +289,7 @@ public final class Broker implements AutoCloseable {
                     "cleaner", cleaner(options.cleanerSettings(live.now().cleaning()), clocks.settled()));
             live.follow(now -> cleaner.change(options.cleanerSettings(now.cleaning())));
         }
+        awaitInternalLogs();
         health.notReady("starting the request handlers");
 
         RequestHandlers handlers = new RequestHandlers(
@@ -313,6 +319,19 @@ public final class Broker implements AutoCloseable {
         health.ready();
         health.missingVoters().ifPresent(LOG::warn);
         LOG.info("ready: {}", describe());
+    }
+
+    /** The coordinators of a single node read their logs at the start. A node of a cluster leads nothing yet. */
+    private void awaitInternalLogs() throws IOException {
+        for (Optional<String> awaited = partitions.internalAwaitingBucket();
+                awaited.isPresent();
+                awaited = partitions.internalAwaitingBucket()) {
+            health.notReady("refilling the lost logs from the bucket, such as " + awaited.get());
+            LockSupport.parkNanos(REFILL_POLL_NANOS);
+            if (Thread.currentThread().isInterrupted()) {
+                throw new InterruptedIOException("The start was interrupted while it waited for the bucket");
+            }
+        }
     }
 
     private Optional<BucketReads> bucketReads(DiskLoop disks) {

@@ -1,5 +1,6 @@
 package io.kagami.broker.partition;
 
+import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.TopicImage;
@@ -11,6 +12,7 @@ import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.StorageFault;
+import io.kagami.mirror.core.Feature;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -120,6 +122,8 @@ public final class LogReopening {
                 if (each.role().image().offline().contains(node.id())) {
                     unaudited.put(each, lost);
                 }
+            } else if (lost && hasUnclaimedCopy(each)) {
+                unaudited.put(each, true);
             } else if (returns && !each.beginsAnew() && !isMirrored(each)) {
                 back.put(each, lost);
             } else if (returns || each.outOfStep(found)) {
@@ -142,6 +146,14 @@ public final class LogReopening {
                         }
                     });
         }
+    }
+
+    /** Whether the bucket has a copy that the next round would replace with the empty log, unless the metadata records the loss. */
+    private boolean hasUnclaimedCopy(LocalPartition partition) {
+        BucketHead head = image.get().bucket().head(partition.id());
+        return image.get().brokers().supports(Feature.BUCKET_REFILL)
+                && head.endOffset() > head.offloadedEnd()
+                && !head.refillDue();
     }
 
     /** A log may be missing or an older copy, which the metadata must have recorded before the replica goes online. */

@@ -40,6 +40,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
@@ -78,6 +79,7 @@ public final class PartitionTable implements Partitions {
     private volatile Runnable onTruncated = () -> {};
     private volatile Supplier<ClusterImage> applied = () -> ClusterState.EMPTY;
     private volatile Optional<EvictedCopies> copies = Optional.empty();
+    private volatile Optional<Consumer<LogRefill>> refills = Optional.empty();
     private boolean first = true;
     private boolean closed;
 
@@ -166,6 +168,16 @@ public final class PartitionTable implements Partitions {
                                 each.partition(),
                                 StatusCode.LEADER_AWAITS_BUCKET.of(reason))))
                 .toList();
+    }
+
+    /** Names a partition of an internal topic that this broker cannot lead before it has read the bucket, with the reason. */
+    public Optional<String> internalAwaitingBucket() {
+        return byName.values().stream()
+                .filter(each -> OwnTopics.contains(each.topic())
+                        && each.mode() != Partition.Mode.OFFLINE
+                        && each.role().isWithheld())
+                .findAny()
+                .map(each -> each + each.awaitedBucket().map(": "::concat).orElse(""));
     }
 
     /** Fetches that wait, over all partitions. */
@@ -418,6 +430,16 @@ public final class PartitionTable implements Partitions {
     /** Must precede the first {@link #follow}. */
     public void readEvictedFrom(BiFunction<PartitionId, Supplier<BucketHead>, RemoteLog> bucket) {
         copies = Optional.of(new EvictedCopies(node.id(), this::image, bucket));
+    }
+
+    /** Must precede the first {@link #follow}. */
+    public void refillWith(Consumer<LogRefill> downloads) {
+        refills = Optional.of(downloads);
+    }
+
+    @Override
+    public Optional<Consumer<LogRefill>> refills() {
+        return refills;
     }
 
     @Override

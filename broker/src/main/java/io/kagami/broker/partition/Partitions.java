@@ -11,6 +11,7 @@ import io.kagami.log.SalvageFile;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -62,6 +63,11 @@ public interface Partitions {
     /** The chunks of any head, which need not agree with a local log. */
     default RemoteLog remoteLog(PartitionId partition, BucketHead head) {
         throw NotLocalException.unavailable("this node has no bucket.url", null);
+    }
+
+    /** Carries out the refills of lost logs, and does not block. Empty if this node has no bucket. */
+    default Optional<Consumer<LogRefill>> refills() {
+        return Optional.empty();
     }
 
     /** The full disks of the cluster, as far as this broker knows them. */

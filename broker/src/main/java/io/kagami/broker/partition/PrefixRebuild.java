@@ -21,6 +21,8 @@ import org.slf4j.LoggerFactory;
  * Keeps a replica from leading until its log has the partition's offloaded range, and takes that range from the bucket. A lost disk, an unclean
  * election and a truncation below the local start offset all leave such a log. Nothing is stored here, because a crash leaves one again.
  *
+ * <p>After a recorded loss, the rest of the head outranks the log too, and a {@link LogRefill} follows.
+ *
  * <p>Used on the partition's loop, which never waits for the bucket.
  */
 final class PrefixRebuild {
@@ -31,6 +33,15 @@ final class PrefixRebuild {
     private final Partitions partitions;
     private final int self;
     private final Runnable onRebuilt;
+
+    /** That of the last head which a refill has finished with, even if it could not read all of it. */
+    private long refilledRevision = -1;
+
+    /** Where the log ended when the leadership was withheld, or -1 if it had no batch. */
+    private long ownEndOffset;
+
+    /** A refill that has appended all batches must still be finished if another attempt takes its place. */
+    private boolean refilling;
 
     /** Null unless the leadership is withheld. */
     private volatile Attempt current;
@@ -52,7 +63,14 @@ final class PrefixRebuild {
         BucketHead head = head();
         boolean due = image.ledBy(self)
                 && (current != null
+                        || needsRefill(head, keptEnd(pending))
                         || (head.isOffloaded() && (isShort(head, pending) || mayHaveDiverged(head, image))));
+        if (due && current == null) {
+            boolean empty = partition.view().sizeInBytes() == 0
+                    || pending.filter(Truncation::restarts).isPresent();
+            ownEndOffset = empty ? -1 : keptEnd(pending);
+            refilling = false;
+        }
         partition.role().withhold(due);
         current = due ? new Attempt(head) : null;
         if (due) {
@@ -74,12 +92,23 @@ final class PrefixRebuild {
         return partitions.image().bucket().head(partition.id());
     }
 
-    private boolean isShort(BucketHead head, Optional<Truncation> pending) {
+    private long keptEnd(Optional<Truncation> pending) {
         LogView view = partition.view();
-        long keptEnd = pending.map(each ->
+        return pending.map(each ->
                         each.restarts() ? each.offset() : Math.min(view.endOffset(), Truncations.offsetIn(view, each)))
                 .orElse(view.endOffset());
-        return keptEnd < Math.max(head.offloadedEnd(), view.evicted().endOffset());
+    }
+
+    private boolean isShort(BucketHead head, Optional<Truncation> pending) {
+        return keptEnd(pending)
+                < Math.max(head.offloadedEnd(), partition.view().evicted().endOffset());
+    }
+
+    private boolean needsRefill(BucketHead head, long logEnd) {
+        return head.refillDue()
+                && head.revision() != refilledRevision
+                && logEnd < head.endOffset()
+                && partitions.refills().isPresent();
     }
 
     /**
@@ -98,7 +127,7 @@ final class PrefixRebuild {
                 && view.epochAt(Math.min(last.offset(), view.endOffset() - 1)) != last.leaderEpoch();
     }
 
-    private final class Attempt {
+    private final class Attempt implements LogRefill.Leadership {
         private final BucketHead head;
         private volatile String obstacle;
 
@@ -111,7 +140,7 @@ final class PrefixRebuild {
         }
 
         private void run() {
-            if (current != this) {
+            if (!isWithheld()) {
                 return;
             }
             try {
@@ -120,6 +149,38 @@ final class PrefixRebuild {
                 retry(e);
                 return;
             }
+            refilling |= needsRefill(head, partition.view().endOffset());
+            if (refilling) {
+                obstacle = "the download has begun";
+                partitions
+                        .refills()
+                        .orElseThrow()
+                        .accept(new LogRefill(partition, partitions, head, ownEndOffset, this));
+            } else {
+                resume();
+            }
+        }
+
+        @Override
+        public boolean isWithheld() {
+            return current == this;
+        }
+
+        @Override
+        public void explain(String reason) {
+            obstacle = reason;
+        }
+
+        @Override
+        public void restart() {
+            ownEndOffset = -1;
+            current = new Attempt(head);
+            current.queue();
+        }
+
+        @Override
+        public void resume() {
+            refilledRevision = head.revision();
             current = null;
             partition.role().resume(partition.view());
             onRebuilt.run();

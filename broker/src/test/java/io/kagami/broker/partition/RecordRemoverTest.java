@@ -15,6 +15,7 @@ import io.kagami.broker.metadata.core.ChunkList;
 import io.kagami.broker.metadata.core.ChunkRef;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.ClusterRecord;
+import io.kagami.broker.metadata.core.ClusterSnapshot;
 import io.kagami.broker.metadata.core.ConfigRecord.BrokerConfigChanged;
 import io.kagami.broker.metadata.core.ConfigRecord.TopicConfigChanged;
 import io.kagami.broker.metadata.core.HeadUpdate;
@@ -247,15 +248,20 @@ class RecordRemoverTest {
     }
 
     @Test
-    void aMirrorThatContinuesWithoutItsOnlyLogLosesItsHead() {
+    void theLossOfTheOnlyLogMarksItsHead() {
         start("m", 1);
         beginBackup(0);
         commitHead(2);
-        assertThat(cluster.state().bucket().head(partition.id()).hasOffsets()).isTrue();
+        assertThat(cluster.state().bucket().head(partition.id()).refillDue()).isFalse();
 
         apply(new ReplicationChange.ReplicasFailed(
                 1, cluster.epoch(1), ReplicationChange.Failure.LOST, List.of(partition.id())));
-        assertThat(cluster.state().bucket().head(partition.id()).hasOffsets()).isFalse();
+        assertThat(ClusterSnapshot.decode(ClusterSnapshot.encode(cluster.state()))
+                        .bucket()
+                        .head(partition.id()))
+                .returns(true, BucketHead::refillDue)
+                .returns(6L, BucketHead::endOffset)
+                .returns(0L, BucketHead::offloadedEnd);
     }
 
     @Test

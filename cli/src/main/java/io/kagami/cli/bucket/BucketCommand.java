@@ -226,7 +226,8 @@ public final class BucketCommand implements Runnable {
 
         @Option(
                 names = "--accept-loss",
-                description = "Take what exists of incomplete or damaged partitions, and record them in the ledger.")
+                description =
+                        "Take what exists of incomplete, damaged or lost partitions, and record them in the ledger.")
         private boolean acceptLoss;
 
         @Option(

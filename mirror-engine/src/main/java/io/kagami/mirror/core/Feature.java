@@ -49,7 +49,9 @@ public enum Feature {
     /** Lag checkpoints may be replicated without a flush, and offset gaps allow for their loss. */
     PROVISIONAL_LAG(7),
     /** The tail of a stopped topic on its source is stored and can be salvaged. */
-    SOURCE_TAIL(7);
+    SOURCE_TAIL(7),
+    /** A head can outrank a log that has lost records, which its leader then refills from the bucket. */
+    BUCKET_REFILL(8);
 
     private final int metadataVersion;
 

@@ -181,6 +181,8 @@ public enum Remedy {
     SHARE_KEY_FILE("Put the same keys into mirror.secrets.key.file on all nodes, and keep a copy elsewhere"),
     REVIEW_OLD_BACKUP(
             "This cluster no longer expires the points under the old prefix< {prefix}>, so they stay in the bucket"),
+    RECOVER_BACKUP(
+            "If the directories were lost, keep the clients away, and recover that prefix as in docs/operate/backup.md. The new backup has none of its data"),
     VERIFY_BACKUP("Check who may change the bucket. The command bucket verify tells which points can be recovered"),
     SCRUB_BUCKET("When the bucket works again, run `kagami storage scrub`"),
     REMOVE_PIN("If nobody needs that point, remove the pin with the command bucket pin and its option --off"),

@@ -631,7 +631,7 @@ public enum StatusCode {
             "{url} has neither the points nor the offloaded records of {topics}, so the backup waits",
             Remedy.CONFIRM_EMPTIED),
     LEADER_AWAITS_BUCKET(
-            "the leader must rebuild its log from the offloaded records, and serves no client until it can read them: {reason}",
+            "the leader must rebuild its log from the bucket, and serves no client until then: {reason}",
             Remedy.RESTORE_BUCKET),
     BUCKET_DOWNLOADING("it is still downloading {size} of {topics} from the bucket"),
     BUCKET_DOWNLOAD_NO_SPACE(
@@ -671,6 +671,9 @@ public enum StatusCode {
             Remedy.PROTECT_BUCKET),
     BACKUP_QUORUM_RECOVERED(
             "the backup has begun anew, because the metadata quorum was recovered", Remedy.REVIEW_OLD_BACKUP),
+    BACKUP_OF_LOST_CLUSTER(
+            "this cluster has started with empty directories, but the bucket has the data of its cluster ID under the prefix {prefix}, up to {time}",
+            Remedy.RECOVER_BACKUP),
     BACKUP_FORKED(
             "the backup has begun anew, because {point} comes from a copy of this cluster, or its disks were rolled back",
             Remedy.REVIEW_OLD_BACKUP),

@@ -5,6 +5,7 @@ import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.ChunkList;
 import io.kagami.broker.metadata.core.ChunkRef;
+import io.kagami.broker.metadata.core.LastBatch;
 import io.kagami.broker.metadata.core.ObjectRef;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.log.core.BatchHeader;
@@ -147,6 +148,33 @@ public final class BucketReader {
                 sink.accept(piece, read(piece));
             }
         }
+    }
+
+    /** The last batch that ends below the offset, or {@link LastBatch#UNKNOWN} if the head has none. It skips no loss. */
+    public LastBatch lastBatchBelow(PartitionId partition, BucketHead head, long offset) throws BucketException {
+        Layout layout = layout(partition, head, head.startOffset(), offset);
+        long readableFrom =
+                layout.losses.stream().mapToLong(Loss::endOffset).max().orElse(0);
+        for (int i = layout.runs.size() - 1; i >= 0 && layout.runs.get(i).startOffset() >= readableFrom; i--) {
+            LastBatch last = lastBatch(partition, layout.runs.get(i));
+            if (last.offset() >= 0) {
+                return last;
+            }
+        }
+        if (!layout.losses.isEmpty()) {
+            throw layout.losses.get(layout.losses.size() - 1).cause();
+        }
+        return LastBatch.UNKNOWN;
+    }
+
+    /** Returns {@link LastBatch#UNKNOWN} if the run has no batch. */
+    public LastBatch lastBatch(PartitionId partition, ChunkRef run) throws BucketException {
+        List<Piece> pieces = pieces(partition, run);
+        LastBatch last = LastBatch.UNKNOWN;
+        for (int i = pieces.size() - 1; i >= 0 && last.offset() < 0; i--) {
+            last = LastBatch.among(read(pieces.get(i)));
+        }
+        return last;
     }
 
     public Directory.Entry entry(ObjectRef object, PartitionId partition) throws BucketException {

@@ -20,6 +20,7 @@ import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -164,7 +165,10 @@ final class Round {
     private String settleTarget() throws Failed, InterruptedException {
         BucketState bucket = image.bucket();
         if (!bucket.isActive()) {
-            return beginAnew(List.of());
+            return beginAnew(await(access.send(WRITE_TIMEOUT_MS, store -> LostCluster.of(new Points(store), image)))
+                    .map(last -> List.of(
+                            StatusCode.BACKUP_OF_LOST_CLUSTER.of(last.prefix(), Instant.ofEpochMilli(last.timeMs()))))
+                    .orElse(List.of()));
         }
         if (!bucket.url().equals(access.ownUrl())) {
             requireAgreement();

@@ -86,12 +86,9 @@ record HeadComparison(BackupSource log, BucketHead head, BucketReader bucket, La
         List<ChunkRef> runs = bucket.layout(log.id(), head, from, to).runs();
         for (int run = runs.size() - 1 - skipped; run >= 0; run--) {
             try {
-                List<BucketReader.Piece> pieces = bucket.pieces(log.id(), runs.get(run));
-                for (int piece = pieces.size() - 1; piece >= 0; piece--) {
-                    ByteBuffer batches = bucket.read(pieces.get(piece));
-                    if (batches.hasRemaining()) {
-                        return LastBatch.among(batches);
-                    }
+                LastBatch last = bucket.lastBatch(log.id(), runs.get(run));
+                if (last.offset() >= 0) {
+                    return last;
                 }
             } catch (BucketException e) {
                 e.requireLoss();

@@ -122,13 +122,16 @@ final class Assignments {
             return;
         }
         PartitionId id = new PartitionId(topic.id(), number);
-        long offloadedEnd = bucket.head(id).offloadedEnd();
+        BucketHead head = bucket.head(id);
+        long offloadedEnd = head.offloadedEnd();
         if (brokers.supports(Feature.REPLICA_LOSS)) {
             PartitionImage.LogEnd end = before.logEnds().get(after.leader());
             (change.lostOnlyLog() ? lostLogs : uncleanlyElected)
                     .add(Affected.of(topic, number, after, end == null ? -1 : Math.max(end.offset(), offloadedEnd)));
         }
-        if (change.lostOnlyLog() && after.mirroring().readOnly()) {
+        if (brokers.supports(Feature.BUCKET_REFILL) && head.endOffset() > offloadedEnd) {
+            bucket = bucket.with(id, head.withRevision(state.index() + 1).withRefillDue(true));
+        } else if (change.lostOnlyLog() && after.mirroring().readOnly()) {
             // The mirror copies its source again, which may differ from the bucket's copy below an equal last batch.
             Truncation kept =
                     offloadedEnd > 0 ? new Truncation(offloadedEnd, Integer.MAX_VALUE) : Truncation.restartAt(0);

@@ -10,6 +10,7 @@ import java.util.Optional;
  * @param tail the newest pack; empty if the chunks reach the end offset
  * @param tailSinceMs when the oldest pack of the tail was uploaded
  * @param offloadedEnd the chunks below it may be the only copy; 0 if there are none
+ * @param refillDue the partition has lost records since the last upload, so its leader must first take what it lacks from this copy
  */
 public record BucketHead(
         long revision,
@@ -20,7 +21,8 @@ public record BucketHead(
         Optional<ObjectRef> tail,
         long tailSinceMs,
         Facts facts,
-        long offloadedEnd) {
+        long offloadedEnd,
+        boolean refillDue) {
     /** The head of a partition that has never been uploaded. */
     public static final BucketHead NONE = new BucketHead(0, 0, 0, 0, ChunkList.EMPTY, Optional.empty(), 0, Facts.NONE);
 
@@ -69,6 +71,20 @@ public record BucketHead(
         offloadedEnd = offloadedEnd > startOffset ? offloadedEnd : 0;
     }
 
+    /** A head as a leader uploads it. */
+    public BucketHead(
+            long revision,
+            long generation,
+            long startOffset,
+            long endOffset,
+            ChunkList chunks,
+            Optional<ObjectRef> tail,
+            long tailSinceMs,
+            Facts facts,
+            long offloadedEnd) {
+        this(revision, generation, startOffset, endOffset, chunks, tail, tailSinceMs, facts, offloadedEnd, false);
+    }
+
     /** A head without offloaded chunks. */
     public BucketHead(
             long revision,
@@ -111,10 +127,17 @@ public record BucketHead(
                 index, generation, startOffset, endOffset, chunks, tail, tailSinceMs, facts, offloadedEnd);
     }
 
+    BucketHead withRefillDue(boolean due) {
+        return new BucketHead(
+                revision, generation, startOffset, endOffset, chunks, tail, tailSinceMs, facts, offloadedEnd, due);
+    }
+
     /** The head after a truncation at this metadata index. Its revision changes in any case, which refuses the uploads in flight. */
     public BucketHead truncated(Truncation truncation, long index) {
         long offset = truncation.offset();
-        return (truncation.restarts() ? emptyAt(offset, index) : lowered(offset, index)).withRevision(index);
+        return (truncation.restarts() ? emptyAt(offset, index) : lowered(offset, index))
+                .withRevision(index)
+                .withRefillDue(refillDue);
     }
 
     /** The copy up to one of its batches, but at least its offloaded part. It gets the new generation if that lowers it. */
@@ -206,11 +229,11 @@ public record BucketHead(
         out.int64(tailSinceMs).int32(facts.startDigest).int64(facts.compactedTo).int64(facts.removedEnd);
         out.int64(facts.last.offset()).int32(facts.last.leaderEpoch()).int32(facts.last.crc());
         facts.lost.write(out);
-        out.int64(facts.surplus.cleanedTo).int64(facts.surplus.sinceMs).int64(offloadedEnd);
+        out.int64(facts.surplus.cleanedTo).int64(facts.surplus.sinceMs).int64(refillDue ? ~offloadedEnd : offloadedEnd);
     }
 
     public static BucketHead read(ByteReader in) {
-        return new BucketHead(
+        BucketHead head = new BucketHead(
                 in.int64(),
                 in.int64(),
                 in.int64(),
@@ -224,7 +247,10 @@ public record BucketHead(
                         in.int64(),
                         new LastBatch(in.int64(), in.int32(), in.int32()),
                         OffsetRanges.read(in),
-                        new Surplus(in.int64(), in.int64())),
-                in.int64());
+                        new Surplus(in.int64(), in.int64())));
+        long offloadedEnd = in.int64();
+        return offloadedEnd < 0
+                ? head.withOffloadedEnd(~offloadedEnd).withRefillDue(true)
+                : head.withOffloadedEnd(offloadedEnd);
     }
 }

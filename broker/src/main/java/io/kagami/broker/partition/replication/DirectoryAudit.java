@@ -93,7 +93,7 @@ final class DirectoryAudit {
         // A single node has no other copy to prefer, so it reports only a loss that is certain.
         if (image.brokers().singleNode()) {
             missing.removeIf(
-                    id -> !hadRecords.contains(id) && !image.bucket().head(id).hasOffsets());
+                    id -> !hadRecords.contains(id) && image.bucket().head(id).endOffset() == 0);
         }
         return missing;
     }

@@ -1,7 +1,9 @@
 package io.kagami.broker.tools.bucket;
 
 import io.kagami.broker.bucket.format.PointKey;
+import io.kagami.broker.bucket.format.PointState;
 import io.kagami.broker.bucket.format.Points;
+import io.kagami.broker.bucket.round.LostCluster;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.config.BucketConfig;
@@ -10,8 +12,11 @@ import io.kagami.protocol.Printable;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -119,16 +124,38 @@ final class BucketSession implements AutoCloseable {
                             : " If they were deleted from a versioned bucket, add --versions."));
         }
         if (clusters.size() > 1) {
+            Map<String, String> notes = new HashMap<>();
+            for (List<PointKey> points :
+                    clusters.values().stream().limit(CLUSTERS_SHOWN).toList()) {
+                PointKey newest = points.get(points.size() - 1);
+                lostBefore(newest).ifPresent(lost -> notes.put(newest.prefix(), ", " + lacksDataOf(lost)));
+            }
             throw new CommandRefused(config.url() + " has several clusters. Choose one:"
                     + Printable.list(
                             clusters.values(),
                             points -> "\n  --cluster "
                                     + Printable.of(points.get(0).prefix()) + "  from "
                                     + Times.format(points.get(0).timeMs()) + " to "
-                                    + Times.format(points.get(points.size() - 1).timeMs()),
+                                    + Times.format(points.get(points.size() - 1).timeMs())
+                                    + notes.getOrDefault(points.get(0).prefix(), ""),
                             CLUSTERS_SHOWN));
         }
         return clusters.get(clusters.firstKey());
+    }
+
+    /** An unreadable point is left to the command that chooses it. */
+    private Optional<PointKey> lostBefore(PointKey point) {
+        try {
+            return LostCluster.of(points(), PointState.withoutSecrets(points().read(point)));
+        } catch (BucketException | IllegalStateException e) {
+            err.println("Warning: a point is unreadable: " + Printable.text(e.getMessage()));
+            return Optional.empty();
+        }
+    }
+
+    /** What to say of a cluster that follows a {@link LostCluster}. */
+    static String lacksDataOf(PointKey lost) {
+        return "began with empty directories, and lacks the data of --cluster " + Printable.of(lost.prefix());
     }
 
     @Override

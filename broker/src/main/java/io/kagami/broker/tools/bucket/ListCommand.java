@@ -1,10 +1,13 @@
 package io.kagami.broker.tools.bucket;
 
+import io.kagami.broker.bucket.format.Point;
 import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.format.PointState;
 import io.kagami.broker.bucket.format.Points;
+import io.kagami.broker.bucket.round.LostCluster;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.tools.command.StorageTool;
@@ -17,6 +20,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
@@ -63,7 +67,8 @@ final class ListCommand implements BucketCommand.Subcommand {
 
     private Map<String, Object> describe(BucketSession session, List<PointKey> points) throws BucketException {
         PointKey newest = points.get(points.size() - 1);
-        Map<String, Object> json = Report.object("cluster", newest.prefix(), "mirrors", null, "topics", null);
+        Map<String, Object> json = Report.object(
+                "cluster", newest.prefix(), "mirrors", null, "topics", null, "lacksDataOf", null, "losses", null);
         lines.add("Cluster " + Printable.of(newest.prefix()));
         Set<PointKey> suspects = inspect(session, points, json);
         Function<PointKey, String> mark = point -> suspects.contains(point) ? SUSPECT : "";
@@ -111,14 +116,16 @@ final class ListCommand implements BucketCommand.Subcommand {
         Set<PointKey> suspects = new HashSet<>();
         for (int i = points.size() - 1; i >= Math.max(0, points.size() - POINTS_READ_MAX); i--) {
             try {
-                ClusterImage image = PointState.withoutSecrets(session.points().read(points.get(i)));
+                Point point = session.points().read(points.get(i));
+                ClusterState image = PointState.withoutSecrets(point);
                 addContent(image, json);
+                addLosses(session, point, image, json);
                 image.bucket().loss().ifPresent(loss -> {
                     lines.add(
                             "  Lost objects, such as " + Printable.of(loss.key().path()));
                     // A point has the metadata from before its round, so the loss may have lasted into the next one.
                     long affected = points.stream()
-                            .filter(point -> point.round() <= loss.round())
+                            .filter(key -> key.round() <= loss.round())
                             .count();
                     points.stream().limit(affected + 1).forEach(suspects::add);
                 });
@@ -146,6 +153,24 @@ final class ListCommand implements BucketCommand.Subcommand {
         json.putAll(Map.of("mirrors", mirrors, "topics", topics));
         lines.add("  Mirrors: " + (mirrors.isEmpty() ? "none" : Printable.list(mirrors, Printable::of, NAMES_SHOWN)));
         lines.add("  Topics: " + (topics.isEmpty() ? "none" : Printable.list(topics, Printable::of, NAMES_SHOWN)));
+    }
+
+    private void addLosses(BucketSession session, Point newest, ClusterState state, Map<String, Object> json)
+            throws BucketException {
+        Optional<PointKey> lost = LostCluster.of(session.points(), state);
+        lost.ifPresent(last -> lines.add("  Warning: it " + BucketSession.lacksDataOf(last)));
+        List<PointLosses.Loss> losses = PointLosses.before(session, newest, state);
+        losses.forEach(loss ->
+                lines.add((loss.lacking().isEmpty() ? "  Note: " : "  Warning: ") + loss.describe("The newest point")));
+        json.put("lacksDataOf", lost.map(PointKey::prefix).orElse(null));
+        json.put(
+                "losses",
+                losses.stream()
+                        .map(loss -> Report.object(
+                                "before", Report.json(loss.before()),
+                                "after", Report.json(loss.after()),
+                                "lacking", loss.names()))
+                        .toList());
     }
 
     private void addPeriods(List<PointKey> complete, BiPredicate<PointKey, PointKey> gapless, Set<PointKey> suspects) {

@@ -2,8 +2,10 @@ package io.kagami.broker.tools.bucket;
 
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.bucket.format.Point;
+import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.format.PointState;
 import io.kagami.broker.bucket.format.Points;
+import io.kagami.broker.bucket.round.LostCluster;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.config.ClusterConfig;
@@ -11,6 +13,7 @@ import io.kagami.broker.config.MirrorSecurityConfig;
 import io.kagami.broker.metadata.MetadataRecovery;
 import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.broker.metadata.core.ClusterState;
+import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PointRecovery;
 import io.kagami.broker.metadata.core.Registration;
@@ -99,6 +102,7 @@ final class RecoverBucket implements BucketCommand.Subcommand {
                 .withDefaults(defaults);
 
         requireComplete(choice, state, behind);
+        reviewLosses(session, point, state, selection);
         RecoverReport report = new RecoverReport(session, config, metadata);
         try (LogRecovery logs = new LogRecovery(session, point, metadata, behind, acceptLoss)) {
             long bytes = logs.plan(!download && nodeReadsBucket(session, config));
@@ -232,6 +236,25 @@ final class RecoverBucket implements BucketCommand.Subcommand {
                                     + Times.duration(point.key().timeMs() - key.timeMs()) + " older: --at "
                                     + Times.format(key.timeMs()))
                             .orElse(""));
+        }
+    }
+
+    /** The newest point is the wrong one if its cluster had lost records that an earlier point has. */
+    private void reviewLosses(BucketSession session, Point point, ClusterState state, TopicChoice selection)
+            throws BucketException {
+        boolean emptied = false;
+        for (PointLosses.Loss loss : PointLosses.before(session, point, state)) {
+            session.err().println((loss.lacking().isEmpty() ? "Note: " : "Warning: ") + loss.describe("This point"));
+            emptied |= loss.lacking().keySet().stream().anyMatch(id -> selection.includes(state, id));
+        }
+        Optional<PointKey> lost = LostCluster.of(session.points(), state);
+        if (lost.isPresent()) {
+            session.err().println("Warning: this cluster " + BucketSession.lacksDataOf(lost.get()) + ".");
+            emptied |= state.topics().keySet().stream().allMatch(OwnTopics::contains);
+        }
+        if (emptied && PointChoice.isNewest(at) && !acceptLoss) {
+            throw new CommandRefused(
+                    "The newest point is from after a loss. Choose the earlier one that is named above, or take this one with --accept-loss.");
         }
     }
 

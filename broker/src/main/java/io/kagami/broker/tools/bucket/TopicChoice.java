@@ -71,8 +71,12 @@ final class TopicChoice {
     Set<PartitionId> behind(Point point, ClusterState state) {
         Set<PartitionId> behind = new TreeSet<>(point.behind().keySet());
 
-        behind.removeIf(id -> state.partition(id).isEmpty()
-                || !includes(state.topic(id.topicId()).orElseThrow()));
+        behind.removeIf(id -> !includes(state, id));
         return behind;
+    }
+
+    boolean includes(ClusterState state, PartitionId id) {
+        return state.partition(id).isPresent()
+                && includes(state.topic(id.topicId()).orElseThrow());
     }
 }
