@@ -283,6 +283,7 @@ final class RetentionGaps {
                 .log("Retention gap: mirroring continues at the source log start offset");
         Notice cause = StatusCode.RETENTION_GAP.of(gap.firstMissing(), endOffset - 1);
         gap.part().onRetentionGap(cause);
+        gap.part().fetch().onUncopied(gap.firstMissing(), endOffset);
         return cause;
     }
 

@@ -39,6 +39,7 @@ public final class PartitionFetch {
     private final TailCheck.State tail = new TailCheck.State();
     private final CompactionWatch.State compaction = new CompactionWatch.State();
 
+    private final UncopiedOffsets uncopied = new UncopiedOffsets();
     private final RecentPieces recentPieces = new RecentPieces();
 
     private SourceKey sourceKey;
@@ -218,6 +219,17 @@ public final class PartitionFetch {
     /** A log that ends at {@code from} is fetched from {@code to} on, in this leader epoch of the source. */
     public void skip(long from, long to, int leaderEpoch) {
         skipped = skipped.plus(from, to, leaderEpoch);
+        onUncopied(from, to);
+    }
+
+    /** The log is about to pass the offsets [from, to) without their records. */
+    public void onUncopied(long from, long to) {
+        uncopied.add(from, to);
+    }
+
+    /** Whether this leader has passed any of these offsets without copying it. */
+    public boolean hasSkipped(long firstOffset, long lastOffset) {
+        return uncopied.overlap(firstOffset, lastOffset);
     }
 
     private long mirroredEnd() {
@@ -270,6 +282,7 @@ public final class PartitionFetch {
 
     void onValidated(Walk batches, ByteBuffer bytes) {
         observer.accept(bytes);
+        uncopied.forgetFrom(batches.firstOffset());
         updateSourceEnd(Math.max(sourceEnd, batches.nextOffset()));
         density = density.observe(batches);
     }

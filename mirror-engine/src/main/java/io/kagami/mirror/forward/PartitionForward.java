@@ -272,13 +272,25 @@ final class PartitionForward {
             while (!returning.isEmpty()
                     && returning.peek().lastOffset() < log.get().highWatermark()) {
                 Appended done = returning.remove();
-                mirror.meters()
-                        .forward()
-                        .acknowledged(done.write().bytes(), done.write().records());
-                done.write().client().result().complete(Optional.of(done.response()));
+                if (isSkipped(done.write(), done.response())) {
+                    done.write().queue().onSkipped(done.write());
+                } else {
+                    mirror.meters()
+                            .forward()
+                            .acknowledged(done.write().bytes(), done.write().records());
+                    done.write().client().result().complete(Optional.of(done.response()));
+                }
             }
             watch();
         }
+    }
+
+    /** Whether the mirror has passed the source's offsets for this write without copying its records. */
+    boolean isSkipped(PendingWrite write, PartitionProduceResponse response) {
+        long lastOffset = new Appended(write, response).lastOffset();
+        return context.fetch(id)
+                .filter(fetch -> fetch.hasSkipped(response.baseOffset(), lastOffset))
+                .isPresent();
     }
 
     private void failReturning(Predicate<PendingWrite> which, String reason) {

@@ -144,6 +144,14 @@ final class ProducerQueue {
                 "a batch with the same producer ID and sequence has other records, or has been deleted");
     }
 
+    /** The source would take a retry with the same sequences for a duplicate, so an idempotent producer must take a new epoch. */
+    void onSkipped(PendingWrite write) {
+        fail(
+                write,
+                write.isIdempotent() ? Errors.OUT_OF_ORDER_SEQUENCE_NUMBER : ClientWrite.UNKNOWN_OUTCOME,
+                "the source has deleted or corrupted it before it was mirrored");
+    }
+
     private void offerTo(SourceWriter writer) {
         if (offeredTo != null && offeredTo != writer) {
             offeredTo.withdraw(this);
@@ -173,6 +181,11 @@ final class ProducerQueue {
         if (error == Errors.NONE && retries.wasJudged(write, response.baseOffset(), Verdict.OTHER)) {
             partition.onRejected(write, null);
             failCollision(write);
+        } else if (error == Errors.NONE
+                && response.baseOffset() < committedBefore
+                && partition.isSkipped(write, response)) {
+            partition.onRejected(write, null);
+            onSkipped(write);
         } else if (error == Errors.NONE
                 && response.baseOffset() < committedBefore
                 && !retries.wasJudged(write, response.baseOffset(), Verdict.UNKNOWN)) {

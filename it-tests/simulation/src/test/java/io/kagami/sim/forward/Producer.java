@@ -74,6 +74,9 @@ final class Producer {
     /** Gets all requests, as with stale metadata; null follows the leaders. */
     Node pinned;
 
+    /** Whether it takes a new epoch after a sequence error, as clients do. Otherwise that error fails the run. */
+    boolean recoversSequence;
+
     int sequenceRestarts;
 
     private final ForwardWorld world;
@@ -372,6 +375,8 @@ final class Producer {
             restartSequence(write.partition, uncertain.get(write.partition));
         } else if (sequenceRestarts > 0 && error == Errors.OUT_OF_ORDER_SEQUENCE_NUMBER && world.isStopped()) {
             // Unlike the source, Kagami's log has not forgotten the producer.
+            restartSequence(write.partition, true);
+        } else if (recoversSequence && error == Errors.OUT_OF_ORDER_SEQUENCE_NUMBER) {
             restartSequence(write.partition, true);
         } else {
             if (error != Errors.NOT_ENOUGH_REPLICAS) {
