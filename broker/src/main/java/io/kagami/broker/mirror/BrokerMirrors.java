@@ -41,6 +41,7 @@ import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.config.admission.ConfigAdmission;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.SourceCommit;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.peer.CoordinatorCalls;
 import io.kagami.mirror.peer.LeaderCalls;
@@ -271,6 +272,10 @@ public final class BrokerMirrors implements AutoCloseable {
 
     public CompletionStage<Boolean> sourceResponds(String mirror) {
         return engine.sourceResponds(mirror);
+    }
+
+    public CompletionStage<SourceCommit> checkCommit(String mirror, String transactionalId, long producerId, int epoch) {
+        return engine.atCoordinator(mirror, coordinator -> coordinator.checkCommit(transactionalId, producerId, epoch));
     }
 
     public CompletionStage<TotalLag> lag(String mirror) {

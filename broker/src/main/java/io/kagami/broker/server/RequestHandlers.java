@@ -238,6 +238,7 @@ public final class RequestHandlers {
                         options.mirrorOptions(credentials),
                         registry));
         groups.failovers().probeSourcesWith(mirrors::sourceResponds);
+        groups.mirroredCommits().askSourcesWith(mirrors::checkCommit);
         families.add(Map.of(
                 ApiKeys.PRODUCE.id,
                 new ProduceHandler(

@@ -30,11 +30,13 @@ import io.kagami.mirror.coordinator.stop.Assessor;
 import io.kagami.mirror.coordinator.stop.Defects;
 import io.kagami.mirror.coordinator.stop.Receipts;
 import io.kagami.mirror.coordinator.stop.StopCommands;
+import io.kagami.mirror.coordinator.tail.CommitCheck;
 import io.kagami.mirror.coordinator.tail.TailSalvage;
 import io.kagami.mirror.coordinator.tail.TailWatch;
 import io.kagami.mirror.coordinator.tail.Tails;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.SourceCommit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.acl.SourceLogins;
 import io.kagami.mirror.core.cut.PartitionCut;
@@ -99,6 +101,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     private final LagCheckpoints checkpoints;
     private final TailWatch tailWatch;
     private final TailSalvage tailSalvage;
+    private final CommitCheck commitCheck;
     private final StopCommands stops;
     private final MirrorCommands commands;
     private final Descriptions descriptions;
@@ -132,6 +135,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         Tails tails = new Tails(mirror, source, peers, receipts);
         this.tailWatch = new TailWatch(mirror, source, tails);
         this.tailSalvage = new TailSalvage(mirror, source, tails);
+        this.commitCheck = new CommitCheck(mirror, source, receipts);
 
         this.switchovers =
                 new Switchovers(mirror, term, source, leaders, new ForwardReports(leaders, syncs::groupsOnSource));
@@ -266,6 +270,11 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     public CompletionStage<List<TopicResult>> salvage(TopicRequest request) {
         mirror.refuseIfFrozen();
         return tailSalvage.run(request).whenComplete((results, failure) -> tailWatch.publish());
+    }
+
+    @Override
+    public CompletionStage<SourceCommit> checkCommit(String transactionalId, long producerId, int epoch) {
+        return commitCheck.run(transactionalId, producerId, epoch);
     }
 
     /** A command that finds nothing to change commits no metadata record, so a deposed coordinator would report success from stale metadata. */

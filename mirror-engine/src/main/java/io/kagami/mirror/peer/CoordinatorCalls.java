@@ -2,6 +2,7 @@ package io.kagami.mirror.peer;
 
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.SourceCommit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.acl.SourceLogins;
 import io.kagami.mirror.core.cut.PartitionCut;
@@ -45,6 +46,9 @@ public interface CoordinatorCalls {
 
     /** Saves the records that only the source of stopped topics has, for a few seconds. Requires format version 9. */
     CompletionStage<List<TopicResult>> salvage(TopicRequest request);
+
+    /** Asks the source about a producer whose commit in this epoch was drained. Requires format version 10. */
+    CompletionStage<SourceCommit> checkCommit(String transactionalId, long producerId, int epoch);
 
     CompletionStage<MirrorDescription> describe(boolean withPartitions);
 

@@ -604,8 +604,12 @@ public final class SourceCluster {
     }
 
     CompletableFuture<Node> coordinator(String group) {
-        return Stages.of(node ->
-                mirror.onLoop(client.coordinator((byte) 0, group), node::complete, node::completeExceptionally));
+        return coordinator((byte) 0, group);
+    }
+
+    CompletableFuture<Node> coordinator(byte keyType, String key) {
+        return Stages.of(
+                node -> mirror.onLoop(client.coordinator(keyType, key), node::complete, node::completeExceptionally));
     }
 
     <R> void send(int node, Call<R> call, Consumer<R> ok, Consumer<Throwable> failed) {

@@ -1,10 +1,5 @@
 package io.kagami.mirror.source;
 
-import io.kagami.protocol.Causes;
-import io.kagami.protocol.client.UnsupportedApi;
-import io.kagami.protocol.client.admin.AdminDriver.Job;
-import io.kagami.protocol.client.admin.Limits;
-import io.kagami.protocol.client.admin.LogCalls;
 import io.kagami.protocol.client.admin.Result;
 import java.util.Collection;
 import java.util.List;
@@ -21,10 +16,6 @@ import org.apache.kafka.common.message.DescribeProducersResponseData.ProducerSta
  * yet, and none before Kafka 2.8. Used on the mirror's loop only.
  */
 public final class TransactionalTopics {
-    /** A partition can have many thousands of producers. */
-    private static final Limits<TopicPartition> LIMITS =
-            Limits.<TopicPartition>keys(50).inFlight(1, 16);
-
     private final SortedSet<String> names = new TreeSet<>();
     private String problem;
 
@@ -33,20 +24,14 @@ public final class TransactionalTopics {
     public static void read(
             SourceCluster source, Collection<TopicPartition> partitions, Consumer<TransactionalTopics> done) {
         TransactionalTopics found = new TransactionalTopics();
-        source.toLeaders(
-                partitions,
-                new Job<>(
-                        LIMITS,
-                        batch -> batch.send(LogCalls.producers(batch.keys())),
-                        found::onResults,
-                        () -> done.accept(found)));
+        SourceTransactions.producers(source, partitions, found::onResults, () -> done.accept(found));
     }
 
     private void onResults(Map<TopicPartition, Result<List<ProducerState>>> results) {
         results.forEach((partition, result) -> {
             if (result.ok() && result.value().stream().anyMatch(TransactionalTopics::isTransactional)) {
                 names.add(partition.topic());
-            } else if (!result.ok() && !isUnsupported(result)) {
+            } else if (!result.ok() && !SourceTransactions.isUnsupported(result)) {
                 problem = partition + ": " + SourceFaults.reason(result);
             }
         });
@@ -55,10 +40,6 @@ public final class TransactionalTopics {
     /** Only a marker sets the coordinator epoch. */
     private static boolean isTransactional(ProducerState producer) {
         return producer.coordinatorEpoch() >= 0 || producer.currentTxnStartOffset() >= 0;
-    }
-
-    private static boolean isUnsupported(Result<?> result) {
-        return result.failure() != null && Causes.of(result.failure()) instanceof UnsupportedApi;
     }
 
     public List<String> names() {

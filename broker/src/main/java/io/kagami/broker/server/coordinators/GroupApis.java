@@ -33,6 +33,7 @@ public final class GroupApis implements AutoCloseable {
     private final GroupCoordinator coordinator;
     private final TxnCoordinator transactions;
     private final PendingFailovers failovers;
+    private final MirroredCommits mirroredCommits;
     private final PatternLoop patterns;
     private final Map<Short, Handler> handlers;
 
@@ -40,9 +41,11 @@ public final class GroupApis implements AutoCloseable {
             GroupCoordinator coordinator,
             TxnCoordinator transactions,
             PendingFailovers failovers,
+            MirroredCommits mirroredCommits,
             PatternLoop patterns,
             Map<Short, Handler> handlers) {
         this.failovers = failovers;
+        this.mirroredCommits = mirroredCommits;
         this.patterns = patterns;
         this.coordinator = coordinator;
         this.transactions = transactions;
@@ -74,13 +77,14 @@ public final class GroupApis implements AutoCloseable {
         ConsumerGroupHandler consumers = new ConsumerGroupHandler(coordinator, patterns);
         CommitHandler commits = new CommitHandler(cluster, coordinator);
         PendingFailovers failovers = new PendingFailovers(partitions);
+        MirroredCommits mirroredCommits = new MirroredCommits(cluster.nodeId(), partitions, calls, clocks.wall());
         TransactionHandler producers = new TransactionHandler(
                 transactions,
                 coordinator,
                 commits,
                 partitions,
                 new ProducerIds(cluster),
-                new MirroredCommits(cluster.nodeId(), partitions, calls, clocks.wall()),
+                mirroredCommits,
                 failovers);
         TransactionAdminHandler admin = new TransactionAdminHandler(transactions, partitions, patterns, clocks.wall());
         FindCoordinatorHandler find =
@@ -89,6 +93,7 @@ public final class GroupApis implements AutoCloseable {
                 coordinator,
                 transactions,
                 failovers,
+                mirroredCommits,
                 patterns,
                 Map.ofEntries(
                         Map.entry(ApiKeys.FIND_COORDINATOR.id, find),
@@ -118,6 +123,10 @@ public final class GroupApis implements AutoCloseable {
     /** As {@link TxnCoordinator#open}. */
     public void openTransactions() {
         transactions.open();
+    }
+
+    public MirroredCommits mirroredCommits() {
+        return mirroredCommits;
     }
 
     public Map<Short, Handler> handlers() {

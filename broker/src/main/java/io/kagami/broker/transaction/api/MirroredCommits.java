@@ -11,6 +11,7 @@ import io.kagami.log.core.LastTransaction.Result;
 import io.kagami.log.core.ProducerTable;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.SourceCommit;
 import io.kagami.protocol.platform.Tasks;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -30,7 +31,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides a repeated commit of a transaction that ran on a mirror's source, as Flink sends it when it resumes. No coordinator knows the
  * transaction's partitions, and a failover can have aborted it in any one, so the leaders of all mirrored and stopped partitions are asked.
- * Thread-safe; nothing blocks.
+ * If their markers cannot rule out a later transaction in the same epoch, so is the source. Thread-safe; nothing blocks.
  */
 public final class MirroredCommits {
     private static final Logger LOG = LoggerFactory.getLogger(MirroredCommits.class);
@@ -41,11 +42,15 @@ public final class MirroredCommits {
         NONE,
         /** A source that has failed over shows nothing, but it may have had the transaction. No leader reports this. */
         MAYBE_LOST,
+        /** It was drained, but the producer can have begun another transaction in this epoch on the source since. Reported from format 10. */
+        COMMITTED_AT_DRAIN,
         COMMITTED,
         /** The source has committed it, but a lagging partition can lack its records. */
         COMMITTED_BEFORE_FAILOVER,
         /** The request can mean a later transaction that was not mirrored, or an abort may have been evicted. */
         UNPROVEN,
+        /** The source, which alone can tell, has not responded. No leader reports this. */
+        UNCONFIRMED,
         /** The producer has used a later epoch, so the source would fence the request. */
         SUPERSEDED,
         UNKNOWN,
@@ -57,10 +62,17 @@ public final class MirroredCommits {
         CompletionStage<Evidence> examine(long producerId, int epoch, Map<String, List<Integer>> topics);
     }
 
+    /** Reaches the source of a mirror. */
+    public interface Sources {
+        CompletionStage<SourceCommit> checkCommit(String mirror, String transactionalId, long producerId, int epoch);
+    }
+
     private final int self;
     private final Partitions partitions;
     private final NodeCalls calls;
     private final InstantSource clock;
+    private volatile Sources sources = (mirror, transactionalId, producerId, epoch) ->
+            CompletableFuture.failedFuture(new IllegalStateException("the mirrors have not started"));
 
     public MirroredCommits(int self, Partitions partitions, NodeCalls calls, InstantSource clock) {
         this.self = self;
@@ -70,8 +82,13 @@ public final class MirroredCommits {
         calls.serve(MirroredCommitCalls.class, key -> this::examine);
     }
 
+    /** Until this is called, a client retries the commits that depend on a source. */
+    public void askSourcesWith(Sources started) {
+        sources = started;
+    }
+
     /** The error for the EndTxn response. An aborted transaction does not get INVALID_TXN_STATE, after which Flink would continue without its records. */
-    CompletionStage<Errors> confirm(long producerId, short epoch) {
+    CompletionStage<Errors> confirm(String transactionalId, long producerId, short epoch) {
         ClusterImage image = partitions.image();
         if (!image.brokers().supports(Feature.REPEATED_COMMITS)) {
             return CompletableFuture.completedFuture(Errors.INVALID_PRODUCER_ID_MAPPING);
@@ -80,7 +97,10 @@ public final class MirroredCommits {
                 .collect(Collectors.groupingBy(topic -> sourceOf(image, topic), TreeMap::new, Collectors.toList()))
                 .values()
                 .stream()
-                .map(topics -> examineSource(topics, producerId, epoch))
+                .map(topics -> examineSource(topics, producerId, epoch)
+                        .thenCompose(found -> found == Evidence.COMMITTED_AT_DRAIN
+                                ? askSource(topics, transactionalId, producerId, epoch)
+                                : CompletableFuture.completedFuture(found)))
                 .toList();
         return Tasks.all(bySource).thenApply(all -> switch (judge(all)) {
             case COMMITTED -> Errors.NONE;
@@ -95,6 +115,14 @@ public final class MirroredCommits {
                 LOG.warn(
                         "Refused a commit of producer {} in epoch {}, which the mirrored markers cannot prove after a failover from any source, or an eviction."
                                 + " Restart the producer, or resume Flink with a new sink uid",
+                        producerId,
+                        epoch);
+                yield Errors.INVALID_PRODUCER_ID_MAPPING;
+            }
+            case COMMITTED_AT_DRAIN, UNCONFIRMED -> {
+                LOG.warn(
+                        "Refused a commit of producer {} in epoch {}, because the source cannot be asked whether it is a repeat or a later transaction."
+                                + " Restart the producer. Resume Flink while the mirror reaches its source, or with a new sink uid",
                         producerId,
                         epoch);
                 yield Errors.INVALID_PRODUCER_ID_MAPPING;
@@ -131,6 +159,35 @@ public final class MirroredCommits {
             responses.add(CompletableFuture.completedFuture(Evidence.MAYBE_LOST));
         }
         return Tasks.all(responses).thenApply(MirroredCommits::strongest);
+    }
+
+    /** A deleted mirror leaves no way to its source. */
+    private CompletableFuture<Evidence> askSource(
+            List<TopicImage> topics, String transactionalId, long producerId, short epoch) {
+        List<CompletableFuture<Evidence>> responses = topics.stream()
+                .filter(topic -> topic.mirror() != null && topic.role().wasDrained())
+                .map(TopicImage::mirror)
+                .distinct()
+                .map(mirror -> sources.checkCommit(mirror, transactionalId, producerId, epoch)
+                        .thenApply(MirroredCommits::evidenceOf)
+                        .exceptionally(failure -> {
+                            LOG.debug("Mirror {} has not checked a commit; the client retries", mirror, failure);
+                            return Evidence.UNKNOWN;
+                        })
+                        .toCompletableFuture())
+                .toList();
+        return responses.isEmpty()
+                ? CompletableFuture.completedFuture(Evidence.UNCONFIRMED)
+                : Tasks.all(responses).thenApply(MirroredCommits::strongest);
+    }
+
+    private static Evidence evidenceOf(SourceCommit found) {
+        return switch (found) {
+            case COMMITTED -> Evidence.COMMITTED;
+            case FENCED -> Evidence.SUPERSEDED;
+            case UNKNOWN -> Evidence.UNCONFIRMED;
+            case NOT_COMMITTED -> Evidence.NOT_COMMITTED;
+        };
     }
 
     private boolean hasFailedOverRecently(TopicImage topic) {
@@ -204,12 +261,16 @@ public final class MirroredCommits {
                 : last.epoch() == epoch ? evidenceOfCommit(partition, last) : Evidence.SUPERSEDED;
     }
 
-    /** Only a drain or an epoch bump proves that the producer had not begun another transaction in this epoch. */
+    /** Only an epoch bump proves that the producer has begun no other transaction in this epoch. A drain proves it until the drain. */
     private Evidence evidenceOfCommit(Partition partition, LastTransaction last) {
-        TopicImage topic = partitions.image().topics().get(partition.topic());
+        ClusterImage image = partitions.image();
+        TopicImage topic = image.topics().get(partition.topic());
+        boolean bumped = last.result() == Result.COMMITTED_WITH_BUMP;
         if (topic != null && topic.role().wasDrained()) {
-            return Evidence.COMMITTED;
+            return bumped || !image.brokers().supports(Feature.COMMIT_CHECK)
+                    ? Evidence.COMMITTED
+                    : Evidence.COMMITTED_AT_DRAIN;
         }
-        return last.result() == Result.COMMITTED_WITH_BUMP ? Evidence.COMMITTED_BEFORE_FAILOVER : Evidence.UNPROVEN;
+        return bumped ? Evidence.COMMITTED_BEFORE_FAILOVER : Evidence.UNPROVEN;
     }
 }

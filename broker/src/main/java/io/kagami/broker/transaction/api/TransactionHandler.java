@@ -351,7 +351,7 @@ public final class TransactionHandler {
     /** Nothing is stored, so the producer must initialize its transactional ID before its next transaction. */
     private CompletionStage<TxnAnswer> confirmMirrored(Producer who, short version) {
         short epoch = (short) Math.min(Short.MAX_VALUE, who.epoch() + (version == BUMPS ? 1 : 0));
-        return mirrored.confirm(who.producerId(), who.epoch())
+        return mirrored.confirm(who.id(), who.producerId(), who.epoch())
                 .thenApply(error ->
                         error == Errors.NONE ? TxnAnswer.goOn(who.producerId(), epoch) : TxnAnswer.refused(error));
     }

@@ -11,17 +11,20 @@ import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.Machine;
 import io.kagami.sim.world.Node;
-import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
 import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -45,19 +48,85 @@ class RepeatedCommitTest {
             assertThat(end(world, 0, EPOCH, version, true)).isEqualTo(REFUSED);
             restartCleanly(world);
             ok(world.operator.drain(TOPIC, ForwardWorld.DRAIN_MS));
-            for (Runnable change : List.<Runnable>of(
-                    () -> world.source.stopAll(),
+            assertAfterEach(
+                    world,
+                    version,
+                    Errors.NONE,
                     () -> world.mirror.crash(true),
                     () -> restartCleanly(world),
-                    () -> world.applications.initialize(ID),
+                    () -> world.applications.initialize(ID));
+            // In version 1, only the source can tell a repeat from the producer's next transaction.
+            assertAfterEach(
+                    world,
+                    version,
+                    version == 2 ? Errors.NONE : REFUSED,
+                    () -> world.source.stopAll(),
                     () -> ok(world.operator.delete()),
                     () -> restartCleanly(world),
-                    () -> world.mirror.leader(TOPIC, 0).kill())) {
-                change.run();
-                assertThat(end(world, 0, EPOCH, version, true)).isEqualTo(Errors.NONE);
-                assertThat(end(world, 1, EPOCH, version, true)).isEqualTo(Errors.NONE);
-            }
+                    () -> world.mirror.leader(TOPIC, 0).kill());
         });
+    }
+
+    private static void assertAfterEach(ForwardWorld world, int version, Errors expected, Runnable... changes) {
+        for (Runnable change : changes) {
+            change.run();
+            assertThat(end(world, 0, EPOCH, version, true)).isEqualTo(expected);
+            assertThat(end(world, 1, EPOCH, version, true)).isEqualTo(expected);
+        }
+    }
+
+    @Test
+    void theNextTransactionOnTheSourceIsNoRepeat() {
+        ForwardWorld.simulate(world -> {
+            transact(world.log(0), 1, 1, ControlRecordType.COMMIT);
+            transact(world.log(0), 2, 1, ControlRecordType.COMMIT);
+            world.mirror.awaitEqual();
+            ok(world.operator.drain(TOPIC, ForwardWorld.DRAIN_MS));
+
+            // The coordinator also knows of a transaction outside the mirror's topics.
+            assertThat(commitIn(world, "CompleteCommit", EPOCH)).isEqualTo(Errors.NONE);
+            assertThat(commitIn(world, "Ongoing", EPOCH)).isEqualTo(REFUSED);
+            assertThat(commitIn(world, "CompleteAbort", EPOCH + 1)).isEqualTo(Errors.PRODUCER_FENCED);
+
+            world.target.deny(ResourceType.TRANSACTIONAL_ID, AclOperation.DESCRIBE);
+            SourceLog log = world.log(1);
+            append(log, 1);
+            assertThat(end(world, 1, EPOCH, 1, true)).as("open").isEqualTo(REFUSED);
+            assertThat(end(world, 2, EPOCH, 1, true)).as("another producer").isEqualTo(Errors.NONE);
+            mark(log, 1, EPOCH + 1, ControlRecordType.ABORT);
+            assertThat(end(world, 1, EPOCH, 1, true)).as("timed out").isEqualTo(Errors.PRODUCER_FENCED);
+
+            world.target.deny(ResourceType.TOPIC, AclOperation.READ);
+            assertThat(end(world, 2, EPOCH, 1, true)).as("without any right").isEqualTo(REFUSED);
+        });
+    }
+
+    @Test
+    void anOldSourceConfirmsACommitByItsEndOffsets() {
+        ForwardWorld.simulate(world -> {
+            transact(world.log(0), 1, 1, ControlRecordType.COMMIT);
+            world.mirror.awaitEqual();
+            ok(world.operator.drain(TOPIC, ForwardWorld.DRAIN_MS));
+            world.source.versionsMax.remove(ApiKeys.DESCRIBE_TRANSACTIONS);
+            world.source.versionsMax.remove(ApiKeys.DESCRIBE_PRODUCERS);
+            restartCleanly(world);
+
+            assertThat(end(world, 1, EPOCH, 1, true)).isEqualTo(Errors.NONE);
+            append(world.log(1), 1);
+            assertThat(end(world, 1, EPOCH, 1, true)).isEqualTo(REFUSED);
+        });
+    }
+
+    /** Commits for producer 1, while the source's coordinator has this state. */
+    private static Errors commitIn(ForwardWorld world, String state, int epoch) {
+        world.target.transactions.put(
+                ID,
+                new TransactionState()
+                        .setTransactionalId(ID)
+                        .setProducerId(1)
+                        .setProducerEpoch((short) epoch)
+                        .setTransactionState(state));
+        return end(world, 1, EPOCH, 1, true);
     }
 
     @ParameterizedTest
@@ -151,9 +220,12 @@ class RepeatedCommitTest {
 
     private static void transact(SourceLog log, long producerId, int version, ControlRecordType result) {
         append(log, producerId);
-        short epoch = (short) (version == 2 ? EPOCH + 1 : EPOCH);
+        mark(log, producerId, version == 2 ? EPOCH + 1 : EPOCH, result);
+    }
+
+    private static void mark(SourceLog log, long producerId, int epoch, ControlRecordType result) {
         log.put(MemoryRecords.withEndTransactionMarker(
-                log.end, Machine.EPOCH_MS, log.epoch, producerId, epoch, new EndTransactionMarker(result, 0)));
+                log.end, Machine.EPOCH_MS, log.epoch, producerId, (short) epoch, new EndTransactionMarker(result, 0)));
     }
 
     /** Returns the first result that is not retriable. */

@@ -12,6 +12,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -48,6 +49,9 @@ public final class Target {
     /** The probability that the expiry of producer state has run since that state was last used. */
     public double expiryChecks;
 
+    /** What DescribeTransactions returns, by transactional ID. */
+    public final Map<String, TransactionState> transactions = new HashMap<>();
+
     public int replicationMsMax = 10;
     /** How often producer state has expired. */
     public int expiries;
@@ -73,6 +77,7 @@ public final class Target {
                 Map.entry(ApiKeys.WRITE_TXN_MARKERS, 1),
                 Map.entry(ApiKeys.INIT_PRODUCER_ID, 5),
                 Map.entry(ApiKeys.DESCRIBE_PRODUCERS, 0),
+                Map.entry(ApiKeys.DESCRIBE_TRANSACTIONS, 0),
                 Map.entry(ApiKeys.CREATE_TOPICS, 7),
                 Map.entry(ApiKeys.CREATE_PARTITIONS, 3),
                 Map.entry(ApiKeys.DELETE_TOPICS, 6),

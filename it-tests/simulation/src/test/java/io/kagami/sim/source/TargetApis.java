@@ -22,6 +22,9 @@ import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.DescribeProducersResponseData;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
@@ -47,6 +50,10 @@ record TargetApis(Source source, Target target, int self) {
             case DESCRIBE_CONFIGS -> configs(request);
             case INIT_PRODUCER_ID -> new InitProducerIdResponseData().setProducerId(target.newProducerId());
             case DESCRIBE_PRODUCERS -> producers((DescribeProducersRequestData) request);
+            case DESCRIBE_TRANSACTIONS ->
+                new DescribeTransactionsResponseData()
+                        .setTransactionStates(((DescribeTransactionsRequestData) request)
+                                .transactionalIds().stream().map(this::transaction).toList());
             case CREATE_TOPICS -> create((CreateTopicsRequestData) request);
             case CREATE_PARTITIONS -> grow((CreatePartitionsRequestData) request);
             case DELETE_TOPICS -> delete((DeleteTopicsRequestData) request);
@@ -143,6 +150,14 @@ record TargetApis(Source source, Target target, int self) {
             }
         }
         return body;
+    }
+
+    private TransactionState transaction(String id) {
+        boolean allowed = target.allows(ResourceType.TRANSACTIONAL_ID, AclOperation.DESCRIBE);
+        Errors error = allowed ? Errors.TRANSACTIONAL_ID_NOT_FOUND : Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+        return allowed && target.transactions.containsKey(id)
+                ? target.transactions.get(id)
+                : new TransactionState().setTransactionalId(id).setErrorCode(error.code());
     }
 
     /** Every replica responds. */

@@ -16,6 +16,9 @@ import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDi
 import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.DescribeProducersResponseData;
 import org.apache.kafka.common.message.DescribeProducersResponseData.ProducerState;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -66,6 +69,15 @@ public final class LogCalls {
                             row::activeProducers)));
             return results.toMap();
         });
+    }
+
+    /** Must go to the coordinator of the transactional ID. */
+    public static Call<Result<TransactionState>> transaction(String transactionalId) {
+        return Call.of(
+                new DescribeTransactionsRequestData().setTransactionalIds(List.of(transactionalId)),
+                DescribeTransactionsResponseData.class,
+                response -> Results.single(
+                        response.transactionStates(), state -> Result.of(state.errorCode(), null, () -> state)));
     }
 
     /** Describes all log directories, with the replicas of these partitions. */
