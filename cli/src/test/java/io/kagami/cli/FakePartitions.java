@@ -1,5 +1,7 @@
 package io.kagami.cli;
 
+import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
+import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.client.ClusterClient;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
@@ -7,6 +9,8 @@ import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.ConnectionClosed;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.client.UnsupportedApi;
+import io.kagami.protocol.codec.PrivateMessages;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.RecordBatches;
 import io.kagami.protocol.records.RecordView;
@@ -39,6 +43,7 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 
 /** One broker with one topic that takes batches of an idempotent producer as Kafka does, or answers what a test has put in. */
 public final class FakePartitions implements ClusterClient {
@@ -67,9 +72,23 @@ public final class FakePartitions implements ClusterClient {
     public int unreplicated;
 
     public boolean forgetsProducers;
+    public boolean deniesReads;
+    public long startOffset;
+
+    /** As JSON; null for a cluster that is not Kagami. */
+    public List<String> receipts;
+
+    public final List<FetchResponseData.AbortedTransaction> aborted = new ArrayList<>();
 
     public FakePartitions(int partitions) {
         this.partitions = partitions;
+    }
+
+    /** Appends another producer's batch, which must have the next offsets. */
+    public void append(ByteBuffer bytes) {
+        BatchView batch = RecordBatches.of(bytes).get(0);
+        log.put(batch.baseOffset(), batch);
+        batch.forEach(1 << 20, record -> stored.add(text(record.value())));
     }
 
     private record Answer(ApiMessage body) implements Reply {
@@ -117,7 +136,7 @@ public final class FakePartitions implements ClusterClient {
             var asked = list.topics().get(0).partitions().get(0);
             var found = new ListOffsetsPartitionResponse()
                     .setPartitionIndex(asked.partitionIndex())
-                    .setOffset(asked.timestamp() == -1 ? stored.size() - unreplicated : 0);
+                    .setOffset(asked.timestamp() == -1 ? stored.size() - unreplicated : startOffset);
             return new ListOffsetsResponseData()
                     .setTopics(List.of(
                             new ListOffsetsTopicResponse().setName(TOPIC).setPartitions(List.of(found))));
@@ -126,7 +145,10 @@ public final class FakePartitions implements ClusterClient {
             BatchView batch = log.floorEntry(
                             fetch.topics().get(0).partitions().get(0).fetchOffset())
                     .getValue();
-            var found = new FetchResponseData.PartitionData().setRecords(RecordBatches.toRecords(batch.bytes()));
+            var found = new FetchResponseData.PartitionData()
+                    .setErrorCode(deniesReads ? Errors.TOPIC_AUTHORIZATION_FAILED.code() : 0)
+                    .setAbortedTransactions(aborted)
+                    .setRecords(RecordBatches.toRecords(batch.bytes()));
             return new FetchResponseData()
                     .setResponses(List.of(new FetchableTopicResponse().setPartitions(List.of(found))));
         }
@@ -201,6 +223,12 @@ public final class FakePartitions implements ClusterClient {
 
     @Override
     public CompletableFuture<Reply> sendToAny(ApiMessage request) {
+        if (request instanceof PrivateMessage call) {
+            return receipts == null
+                    ? CompletableFuture.failedFuture(new UnsupportedApi(call.api().toString()))
+                    : CompletableFuture.completedFuture(new Answer(PrivateMessages.response(
+                            call.api(), new ReadMirrorLedgerResponse((short) 0, null, receipts, -1))));
+        }
         sequence = 0;
         return CompletableFuture.completedFuture(new Answer(
                 new InitProducerIdResponseData().setProducerId(++producerId).setProducerEpoch((short) 0)));

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -23,8 +24,10 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 
 /**
@@ -57,8 +60,26 @@ final class ProduceJournal implements AutoCloseable {
         this.writable = writable;
     }
 
+    /**
+     * The journal is hidden, so that DIRECTORY/* still names only salvage files. For a read-only directory, it is in the user's home.
+     *
+     * @param target identifies the cluster, the topic and the partition
+     */
+    static Path locate(Path directory, String target, Path home) {
+        Path beside = directory.resolve(nameOf(target));
+        Path atHome = home.resolve(".local/state/kagami").resolve(nameOf(directory.normalize() + "/" + target));
+        return Files.exists(beside) || (Files.isWritable(directory) && !Files.exists(atHome)) ? beside : atHome;
+    }
+
+    private static String nameOf(String key) {
+        return ".produced-" + UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8));
+    }
+
     /** The caller must {@link #load} the result. */
     static ProduceJournal open(Path file, boolean writable) throws IOException {
+        if (writable && !Files.isDirectory(file.getParent())) {
+            Files.createDirectories(file.getParent());
+        }
         return new ProduceJournal(
                 file, writable ? FileChannel.open(file, CREATE, READ, WRITE) : FileChannel.open(file), writable);
     }
@@ -139,6 +160,11 @@ final class ProduceJournal implements AutoCloseable {
         };
     }
 
+    /** The producer IDs of the earlier writes. */
+    Set<Long> producers() {
+        return stored.stream().map(each -> each.write().position().producerId()).collect(Collectors.toSet());
+    }
+
     /** Must precede the write of these records. */
     void begin(Position position, List<RecordView> records) {
         if (!writable) {
@@ -208,7 +234,7 @@ final class ProduceJournal implements AutoCloseable {
         return (int) crc.getValue();
     }
 
-    private static int checksum(RecordView record) {
+    static int checksum(RecordView record) {
         CRC32C crc = new CRC32C();
         add(crc, ByteBuffer.allocate(Long.BYTES).putLong(0, record.timestamp()));
         add(crc, record.key());

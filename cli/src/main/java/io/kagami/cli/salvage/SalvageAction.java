@@ -59,13 +59,16 @@ public final class SalvageAction extends MirrorAction {
     protected int run() {
         selection.requireTopics();
         TailFiles files = new TailFiles();
+        String clusterId;
         try (Wire wire = connect(REQUEST_TIME)) {
             saveAll(wire);
+            clusterId = wire.metadata(List.of()).clusterId();
             // The ledger also has the files of interrupted commands and of failed pushes.
             new Ledger(wire, screen::printError).entries(mirror, saved::containsKey, entry -> {
                 TopicResult result = results.get(String.valueOf(entry.get("topic")));
                 files.add(
                         entry,
+                        value(result, "stopId").orElse(-1L),
                         value(result, "firstMark").orElseThrow(),
                         value(result, "endMark").orElseThrow());
             });
@@ -76,11 +79,12 @@ public final class SalvageAction extends MirrorAction {
                     results.values().stream().map(this::withTotal).toList();
             Map<String, Object> map = MirrorResult.ofTopics(this, mirror, false)
                     .resultJson(new MirrorResponse((short) 0, null, totals, List.of()), ok);
+            map.put("clusterId", clusterId);
             map.put("records", records());
             map.put("files", files.json());
             printJson(map);
         } else {
-            printFiles(files);
+            printFiles(files, clusterId);
         }
         TopicNotes notes = new TopicNotes();
         notes.addAll(
@@ -136,7 +140,8 @@ public final class SalvageAction extends MirrorAction {
     private static Optional<Long> value(TopicResult result, String name) {
         return result.causes().stream()
                 .filter(cause -> cause.is(StatusCode.TAIL_SAVED))
-                .map(cause -> Long.valueOf(cause.values().get(name)))
+                .flatMap(cause -> Stream.ofNullable(cause.values().get(name)))
+                .map(Long::valueOf)
                 .findAny();
     }
 
@@ -151,13 +156,14 @@ public final class SalvageAction extends MirrorAction {
         return causes.isEmpty() ? last : new TopicResult(last.topic(), last.errorCode(), Notice.join(causes), causes);
     }
 
-    private void printFiles(TailFiles files) {
+    private void printFiles(TailFiles files, String clusterId) {
         print(screen.fit(
                 saved.isEmpty()
                         ? "No stopped topic of mirror " + mirror + " was compared with the source."
                         : "Saved " + Numbers.of(records(), "new record") + " of "
                                 + Numbers.of(saved.size(), "stopped topic") + "."));
-        List<String> commands = files.commands(this::suggest);
+        List<String> commands = files.commands(this::suggest, clusterId, topic -> results.get(topic).causes().stream()
+                .anyMatch(cause -> cause.is(StatusCode.TAIL_RECOMPUTED)));
         if (!commands.isEmpty()) {
             print(
                     screen.fit(

@@ -3,6 +3,7 @@ package io.kagami.cli.salvage;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.connection.ConnectionOptions;
 import io.kagami.cli.file.FileReason;
+import io.kagami.cli.salvage.MissingRecords.Skip;
 import io.kagami.cli.view.Bar;
 import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
@@ -20,7 +21,6 @@ import io.kagami.protocol.records.RecordHeader;
 import io.kagami.protocol.records.RecordView;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,10 +28,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.Callable;
-import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -49,7 +50,7 @@ import picocli.CommandLine.Spec;
         description = {
             "Produce the records of backup files to a topic on any Kafka cluster.",
             "Keys, values, headers and timestamps are preserved. Control records and "
-                    + "records of aborted or open transactions are skipped, as are those that an earlier run has produced."
+                    + "records of aborted or open transactions are skipped, as are those that the topic has at their original offsets, or from an earlier run."
         },
         footer = {
             "  # Preview, then produce",
@@ -57,12 +58,27 @@ import picocli.CommandLine.Spec;
             "  kagami salvage produce data/salvage/orders-0/FILE --topic recovered --yes"
         })
 public final class SalvageProduceCommand implements Callable<Integer> {
+    static final String TRANSACTIONS = "--transactions";
+    static final String CLUSTER_ID = "--cluster-id";
+
+    /** What becomes of the records of committed transactions. */
+    enum Transactions {
+        SKIP,
+        APPEND;
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     /** Together with the header below what topics take by default. */
     private static final int BATCH_BYTES_MAX = 900 * 1024;
 
     private static final int BATCH_RECORDS_MAX = 10_000;
     private static final int BAR_WIDTH = 30;
+    private static final Pattern LOG_NAME = Pattern.compile("(?:(.*)-)?(\\d{1,9})");
 
     @Parameters(paramLabel = "FILE", arity = "1..*", description = "Backup files, produced in the given order.")
     private List<Path> files;
@@ -82,6 +98,15 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             defaultValue = "0",
             description = "Resume at this offset of the backup. Requires a single FILE.")
     private long fromOffset;
+
+    @Option(
+            names = TRANSACTIONS,
+            paramLabel = "ACTION",
+            description = "Whether to 'skip' or 'append' committed transactions. Required if applications may have computed them again.")
+    private Transactions transactions;
+
+    @Option(names = CLUSTER_ID, paramLabel = "ID", description = "Refuse to produce to any other cluster.")
+    private String clusterId;
 
     @Option(names = SalvageReader.OPTION, paramLabel = "FILE", description = SalvageReader.OPTION_HELP)
     private Path serverFile;
@@ -121,6 +146,11 @@ public final class SalvageProduceCommand implements Callable<Integer> {
         }
         try (Wire wire = connection.connect(clusters)) {
             ClusterMetadata metadata = wire.metadata(List.of(topic));
+            if (clusterId != null && !clusterId.equals(metadata.clusterId())) {
+                throw new Refused("The records are for cluster " + clusterId + ", but " + wire.address()
+                        + " belongs to cluster " + metadata.clusterId()
+                        + ". Select the right one with --bootstrap-server.");
+            }
             check(wire, metadata.topics().get(topic), jobs);
             if (!json) {
                 jobs.forEach(this::tell);
@@ -128,6 +158,7 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             List<Writing> writings =
                     jobs.stream().map(job -> new Writing(wire, metadata, job)).toList();
             try {
+                requireChoice(wire, writings);
                 writings.forEach(Writing::run);
                 if (!yes) {
                     screen.err().println("Nothing was written. Run again with --yes to produce the records.");
@@ -144,15 +175,37 @@ public final class SalvageProduceCommand implements Callable<Integer> {
         return ExitCode.DONE;
     }
 
+    /** Appending a transaction that was computed again repeats it, and skipping any other loses it. Only the operator knows which it is. */
+    private void requireChoice(Wire wire, List<Writing> writings) {
+        List<Writing> doubtful = writings.stream()
+                .filter(each -> each.toOrigin && each.job.records().transactional() > 0)
+                .toList();
+        if (transactions != null || doubtful.isEmpty()) {
+            return;
+        }
+        Recomputation recomputation = Recomputation.of(wire, topic, screen::printError);
+        long records = doubtful.stream().mapToLong(each -> each.countMissing(recomputation)).sum();
+        if (records > 0) {
+            throw new Refused("Nothing was written, because applications may have computed "
+                    + Numbers.of(records, "record") + " of transactions again. Add "
+                    + TRANSACTIONS + "=skip if these were computed from other topics, even if an application reads "
+                    + topic + " in turn. Add " + TRANSACTIONS + "=append if their producer will not send them again.");
+        }
+    }
+
+    /** Matches the topic and the partition in the name of the file's directory. */
+    private static Matcher logOf(Path file) {
+        return LOG_NAME.matcher(String.valueOf(file.toAbsolutePath().getParent().getFileName()));
+    }
+
     private int partitionOf(Path file) {
-        String log = String.valueOf(file.toAbsolutePath().getParent().getFileName());
-        String number = log.substring(log.lastIndexOf('-') + 1);
-        if (!number.matches("\\d{1,9}")) {
+        Matcher log = logOf(file);
+        if (!log.matches()) {
             throw new ParameterException(
                     spec.commandLine(),
                     "Cannot derive the partition from the directory of " + file + ": specify --partition N");
         }
-        return Integer.parseInt(number);
+        return Integer.parseInt(log.group(2));
     }
 
     private void check(Wire wire, ClusterMetadata.Topic known, List<Job> jobs) {
@@ -191,6 +244,9 @@ public final class SalvageProduceCommand implements Callable<Integer> {
                     .append(Instant.ofEpochMilli(records.lastMs()));
         }
         screen.out().println(text);
+        if (records.transactional() > 0) {
+            screen.out().println("  including " + Numbers.of(records.transactional(), "record") + " of committed transactions");
+        }
         List<String> left = new ArrayList<>();
         leftOut(left, records.controls(), "control record", "");
         leftOut(left, records.aborted(), "record", " of aborted transactions");
@@ -217,12 +273,16 @@ public final class SalvageProduceCommand implements Callable<Integer> {
         private final PartitionWriter writer;
         private final LeaderReader reader;
         private final Path journalFile;
+
+        /** False if the file is from another topic, as when it is produced for a review. */
+        private final boolean toOrigin;
+
         private final LivePanel panel = new LivePanel(screen);
         private final List<RecordView> batch = new ArrayList<>();
         private Codec codec = Codec.NONE;
         private long batchBytes;
         private long written;
-        private long repeated;
+        private MissingRecords missing = MissingRecords.all();
 
         Writing(Wire wire, ClusterMetadata metadata, Job job) {
             ClusterMetadata.Topic known = metadata.topics().get(topic);
@@ -237,11 +297,43 @@ public final class SalvageProduceCommand implements Callable<Integer> {
                             .orElseThrow(),
                     screen::printError);
             String target = metadata.clusterId() + "/" + known.topicId() + "/" + writer;
-            // The journal is hidden, so that DIRECTORY/* still names only salvage files.
-            this.journalFile = job.records()
-                    .file()
-                    .toAbsolutePath()
-                    .resolveSibling(".produced-" + UUID.nameUUIDFromBytes(target.getBytes(StandardCharsets.UTF_8)));
+            Path file = job.records().file().toAbsolutePath();
+            this.journalFile = ProduceJournal.locate(file.getParent(), target, Path.of(System.getProperty("user.home")));
+            Matcher log = logOf(file);
+            this.toOrigin = !log.matches()
+                    || log.group(1) == null
+                    || log.group(1).equals(topic)
+                    || file.getFileName().toString().startsWith(known.topicId() + "-");
+        }
+
+        private MissingRecords select(ProduceJournal journal) {
+            journal.load(this::outcomeOf);
+            return new MissingRecords(
+                    journal.produced(),
+                    toOrigin
+                            ? new PresentRecords(reader, journal.producers(), screen::printError)::contains
+                            : record -> false,
+                    transactions == Transactions.SKIP);
+        }
+
+        long countMissing(Recomputation recomputation) {
+            long startOffset = reader.startOffset();
+            long[] count = new long[1];
+            try (ProduceJournal journal = openJournal(false)) {
+                MissingRecords selected = select(journal);
+                job.records().forEach((from, record) -> {
+                    if (recomputation.concerns(from, startOffset) && selected.test(from, record)) {
+                        count[0]++;
+                    }
+                });
+            }
+            return count[0];
+        }
+
+        private void printSkipped(Skip reason, String which) {
+            if (missing.skipped(reason) > 0 && !json) {
+                screen.out().println("Skipped " + Numbers.of(missing.skipped(reason), "record") + which + ".");
+            }
         }
 
         void run() {
@@ -252,13 +344,10 @@ public final class SalvageProduceCommand implements Callable<Integer> {
                                 + " Produce the ledger's TAIL_SALVAGED and TARGET_SALVAGED files instead. If one was lost before that, give this file its name.");
                 return;
             }
-            try (ProduceJournal journal = openJournal()) {
-                journal.load(this::outcomeOf);
-                Predicate<RecordView> produced = journal.produced();
+            try (ProduceJournal journal = openJournal(yes)) {
+                missing = select(journal);
                 job.records().forEach((from, record) -> {
-                    if (produced.test(record)) {
-                        repeated++;
-                    } else if (yes) {
+                    if (missing.test(from, record) && yes) {
                         add(record, from.codec(), journal);
                     }
                 });
@@ -266,24 +355,27 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             } finally {
                 panel.erase();
             }
-            if (repeated > 0 && !json) {
-                screen.out()
-                        .println("Skipped " + Numbers.of(repeated, "record") + " that " + writer
-                                + " has already received, according to " + journalFile + ".");
-            }
+            printSkipped(Skip.PRODUCED_EARLIER, " that " + writer + " has already received, according to " + journalFile);
+            printSkipped(Skip.AT_ORIGINAL_OFFSET, " that " + writer + " has at the original offsets");
+            printSkipped(
+                    Skip.TRANSACTION,
+                    " of transactions. If no application computes them again, repeat the command with " + TRANSACTIONS
+                            + "=append");
             if (yes) {
                 printResult();
-            } else if (repeated > 0 && !json) {
-                screen.out()
-                        .println(
-                                "That leaves " + Numbers.of(job.records().count() - repeated, "record") + " to write.");
+            } else if (missing.skipped() > 0 && !json) {
+                screen.out().println("That leaves " + Numbers.of(job.records().count() - missing.skipped(), "record") + " to write.");
             }
         }
 
-        private ProduceJournal openJournal() {
+        private ProduceJournal openJournal(boolean writable) {
+            if (writable && !job.records().file().toAbsolutePath().resolveSibling(journalFile.getFileName()).equals(journalFile)) {
+                screen.printError("Warning: the journal is " + journalFile
+                        + ", because the file's directory was read-only. Only this user can repeat the command safely.");
+            }
             try {
-                return yes || Files.exists(journalFile)
-                        ? ProduceJournal.open(journalFile, yes)
+                return writable || Files.exists(journalFile)
+                        ? ProduceJournal.open(journalFile, writable)
                         : ProduceJournal.none(journalFile);
             } catch (IOException e) {
                 String problem = "the journal " + journalFile + " cannot be opened: " + FileReason.of(e);
@@ -293,9 +385,10 @@ public final class SalvageProduceCommand implements Callable<Integer> {
                                     + ". Run the command as that file's owner.",
                             e);
                 }
-                screen.printError(
-                        "Warning: " + problem + ". A repeat of this command would produce the records again.");
-                return ProduceJournal.none(journalFile);
+                throw new Refused(
+                        "A repeat would produce the records again, because " + problem
+                                + ". Resolve that, or copy the files to a writable directory.",
+                        e);
             }
         }
 
@@ -343,7 +436,10 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             map.put("controlRecords", job.records().controls());
             map.put("abortedRecords", job.records().aborted());
             map.put("unfinishedRecords", job.records().unfinished());
-            map.put("alreadyWritten", repeated);
+            map.put("transactionalRecords", job.records().transactional());
+            map.put("alreadyWritten", missing.skipped(Skip.PRODUCED_EARLIER));
+            map.put("alreadyPresent", missing.skipped(Skip.AT_ORIGINAL_OFFSET));
+            map.put("skippedTransactional", missing.skipped(Skip.TRANSACTION));
             map.put("tailBackup", job.records().isBackup());
             map.put("dryRun", !yes);
             map.put("written", written);
@@ -370,7 +466,7 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             journal.end(batch.size());
             batch.clear();
             batchBytes = 0;
-            double done = (double) (written + repeated) / job.records().count();
+            double done = (double) (written + missing.skipped()) / job.records().count();
             panel.draw(List.of(Bar.of(done, BAR_WIDTH, screen.unicode()) + " " + Numbers.count(written) + " records to "
                     + writer));
         }
@@ -382,14 +478,9 @@ public final class SalvageProduceCommand implements Callable<Integer> {
                     ? ""
                     : " The broker rejected the record at backup offset "
                             + batch.get(e.culprit()).offset() + ".";
-            String doubt = e.unknown() && !Files.exists(journalFile)
-                    ? " Later records may have been written too: check the end of " + writer + " first."
-                    : "";
             return new Refused(
                     e.getMessage() + "." + culprit + " " + Numbers.of(written, "record") + " of "
-                            + job.records().file() + " were written; "
-                            + (Files.exists(journalFile) ? "repeat the command, or " : "")
-                            + "resume with --from-offset " + next + "." + doubt,
+                            + job.records().file() + " were written; repeat the command, or resume with --from-offset " + next + ".",
                     e);
         }
     }

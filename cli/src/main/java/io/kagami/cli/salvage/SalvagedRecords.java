@@ -3,6 +3,7 @@ package io.kagami.cli.salvage;
 import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.MalformedRecords;
+import io.kagami.protocol.records.PlainBatches;
 import io.kagami.protocol.records.RecordView;
 import io.kagami.protocol.records.SalvageName;
 import java.nio.file.Path;
@@ -18,7 +19,7 @@ import java.util.function.Consumer;
  * aborted transactions, and without those of transactions that have no end in the file. The file is read whole before the first is shown.
  */
 final class SalvagedRecords {
-    private static final int INFLATED_BYTES_MAX = 256 << 20;
+    static final int INFLATED_BYTES_MAX = 256 << 20;
 
     /** What of one producer does not count. */
     private record Hidden(long from, long to) {}
@@ -41,6 +42,7 @@ final class SalvagedRecords {
     private long toOffset = Long.MAX_VALUE;
     private long outside;
     private long count;
+    private long transactional;
     private long controls;
     private long aborted;
     private long unfinished;
@@ -83,7 +85,13 @@ final class SalvagedRecords {
 
     private void learn() {
         Map<Long, Open> open = new HashMap<>();
+        long[] nextOffset = new long[1];
         reader.read(file, batch -> {
+            // The missing batches can include an ABORT marker, and a later COMMIT then belongs to another transaction.
+            if (name.recovery() && batch.baseOffset() > nextOffset[0]) {
+                abandon(open, batch.baseOffset());
+            }
+            nextOffset[0] = batch.lastOffset() + 1;
             if (batch.control()) {
                 end(batch, open);
                 return;
@@ -101,15 +109,22 @@ final class SalvagedRecords {
                 lastMs = Math.max(lastMs, record.timestamp());
             });
             count += here[0];
+            transactional += PlainBatches.isFromTransaction(batch) ? here[0] : 0;
             if (batch.transactional()) {
                 open.computeIfAbsent(batch.producerId(), id -> new Open(batch.baseOffset())).records += here[0];
             }
         });
+        abandon(open, Long.MAX_VALUE);
+        count = isBackup() ? 0 : count - aborted - unfinished;
+        transactional = isBackup() ? 0 : transactional - aborted - unfinished;
+    }
+
+    private void abandon(Map<Long, Open> open, long endOffset) {
         open.forEach((producer, transaction) -> {
             unfinished += transaction.records;
-            hide(producer, new Hidden(transaction.from, Long.MAX_VALUE));
+            hide(producer, new Hidden(transaction.from, endOffset));
         });
-        count = isBackup() ? 0 : count - aborted - unfinished;
+        open.clear();
     }
 
     private void end(BatchView batch, Map<Long, Open> open) {
@@ -161,6 +176,11 @@ final class SalvagedRecords {
     /** Records that {@link #forEach} shows. */
     long count() {
         return count;
+    }
+
+    /** The part of {@link #count} that transactions have written. */
+    long transactional() {
+        return transactional;
     }
 
     boolean isBackup() {

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -34,10 +35,17 @@ final class TailFiles {
     /**
      * Takes the ledger's entries in their order.
      *
+     * @param stopId -1 if unknown
      * @param firstMark entries with a lower mark belong to an earlier stop, after which the topic was mirrored again
      * @param endMark the end of this stop's marks; other files of a push can have any mark
      */
-    void add(Map<String, Object> entry, long firstMark, long endMark) {
+    void add(Map<String, Object> entry, long stopId, long firstMark, long endMark) {
+        // The tail repeats what the cut has truncated, and the operator may have produced that file.
+        if ("BEYOND_CUT".equals(entry.get("kind"))
+                && ((Number) entry.get("mark")).longValue() == stopId
+                && entry.get("salvaged") instanceof Map<?, ?> cut) {
+            addOrigin(entry, ((Number) cut.get("broker")).intValue(), directoryOf((String) cut.get("path")));
+        }
         if (!List.of("TAIL_SALVAGED", "TARGET_SALVAGED").contains(entry.get("kind"))
                 || ((Number) entry.get("mark")).longValue() < firstMark
                 || ((Number) entry.get("mark")).longValue() >= endMark) {
@@ -47,7 +55,7 @@ final class TailFiles {
         String topic = (String) entry.get("topic");
         int holder = ((Number) file.get("broker")).intValue();
         String path = (String) file.get("path");
-        String directory = path.substring(0, path.lastIndexOf('/') + 1);
+        String directory = directoryOf(path);
         Origin origin = addOrigin(entry, holder, directory);
         if (entry.containsKey(Ledger.ACKNOWLEDGED)) {
             return;
@@ -76,6 +84,10 @@ final class TailFiles {
         json.add(row);
     }
 
+    private static String directoryOf(String path) {
+        return path.substring(0, path.lastIndexOf('/') + 1);
+    }
+
     /** A file that overlaps an earlier one is produced from the same directory, because only that journal can skip the repeated records. */
     private Origin addOrigin(Map<String, Object> entry, int holder, String directory) {
         long firstOffset = ((Number) entry.get("firstOffset")).longValue();
@@ -99,8 +111,13 @@ final class TailFiles {
         return json;
     }
 
-    /** Their order keeps that of each partition, also if its leader has changed between two files. */
-    List<String> commands(UnaryOperator<String> suggest) {
+    /**
+     * Their order keeps that of each partition, also if its leader has changed between two files.
+     *
+     * @param clusterId the commands run on other machines, where the same address or none can select another cluster
+     * @param recomputed whether applications compute a topic's transactions again
+     */
+    List<String> commands(UnaryOperator<String> suggest, String clusterId, Predicate<String> recomputed) {
         List<String> lines = new ArrayList<>();
         if (!copies.isEmpty()) {
             lines.addAll(List.of(
@@ -121,9 +138,11 @@ final class TailFiles {
                         .limit(FILES_PER_COMMAND)
                         .map(CommandText::quoted)
                         .collect(Collectors.joining(" "));
+                String topic = place.getKey().topic();
                 lines.add("  "
-                        + suggest.apply("salvage produce " + files + " --topic="
-                                + CommandText.quoted(place.getKey().topic()) + " --yes"));
+                        + suggest.apply("salvage produce " + files + " --topic=" + CommandText.quoted(topic)
+                                + (recomputed.test(topic) ? " " + SalvageProduceCommand.TRANSACTIONS + "=skip" : "")
+                                + " " + SalvageProduceCommand.CLUSTER_ID + "=" + CommandText.quoted(clusterId) + " --yes"));
             }
         }
         return lines;

@@ -47,10 +47,19 @@ public final class LeaderReader {
     }
 
     /** A failure that no retry can fix. */
-    private static final class Permanent extends Refused {
+    private static class Permanent extends Refused {
         private static final long serialVersionUID = 1L;
 
         Permanent(String message) {
+            super(message);
+        }
+    }
+
+    /** The principal lacks an ACL on the topic. */
+    public static final class Denied extends Permanent {
+        private static final long serialVersionUID = 1L;
+
+        Denied(String message) {
             super(message);
         }
     }
@@ -148,8 +157,10 @@ public final class LeaderReader {
         if (error == Errors.NONE) {
             return;
         }
-        String text = Wire.sentence(errorCode, null)
-                + (error == Errors.TOPIC_AUTHORIZATION_FAILED ? ". Grant Read on the topic." : ".");
+        String text = Wire.sentence(errorCode, null) + ".";
+        if (error == Errors.TOPIC_AUTHORIZATION_FAILED) {
+            throw new Denied(text + " Grant Read on the topic.");
+        }
         throw error.exception() instanceof RetriableException ? new Refused(text) : new Permanent(text);
     }
 

@@ -12,7 +12,26 @@ class TailFilesTest {
     private long nextOffset;
 
     private void add(String kind, int partition, int node, String path) {
-        files.add(entry(kind, partition, node, path), 1, 2);
+        files.add(entry(kind, partition, node, path), 1, 1, 2);
+    }
+
+    private String commands(boolean recomputed) {
+        return String.join("\n", files.commands(arguments -> arguments, "c", topic -> recomputed));
+    }
+
+    @Test
+    void aCommandNamesItsClusterAndSkipsRecomputedTransactions() {
+        add("TAIL_SALVAGED", 0, 1, "/a/tail");
+        assertThat(commands(false)).endsWith("/a/tail --topic=t --cluster-id=c --yes");
+        assertThat(commands(true)).endsWith("/a/tail --topic=t --transactions=skip --cluster-id=c --yes");
+    }
+
+    @Test
+    void aTailSharesTheJournalOfTheCutsFile() {
+        add("BEYOND_CUT", 0, 1, "/a/cut");
+        nextOffset--;
+        add("TAIL_SALVAGED", 0, 2, "/b/tail");
+        assertThat(commands(true)).contains("produce /a/node2.tail ").doesNotContain("/a/cut");
     }
 
     /** Each file has the next two offsets. */
@@ -29,14 +48,14 @@ class TailFilesTest {
     void overlappingFilesAreProducedFromTheDirectoryOfTheFirstEvenIfItIsAcknowledged() {
         Map<String, Object> first = entry("TAIL_SALVAGED", 0, 1, "/a/first");
         first.put(Ledger.ACKNOWLEDGED, Map.of());
-        files.add(first, 1, 2);
+        files.add(first, 1, 1, 2);
         nextOffset--;
         add("TARGET_SALVAGED", 0, 2, "/b/second");
         nextOffset--;
         add("TAIL_SALVAGED", 0, 2, "/b/third");
         add("TAIL_SALVAGED", 0, 2, "/b/fourth");
 
-        assertThat(String.join("\n", files.commands(arguments -> arguments)))
+        assertThat(commands(false))
                 .containsSubsequence(
                         "/b/second", "/b/third", "produce /a/node2.second /a/node2.third ", "produce /b/fourth ")
                 .doesNotContain("/a/first");
@@ -50,7 +69,7 @@ class TailFilesTest {
         add("TAIL_SALVAGED", 0, 2, "third");
         add("TAIL_SALVAGED", 1, 2, "other");
 
-        assertThat(String.join("\n", files.commands(arguments -> arguments)))
+        assertThat(commands(false))
                 .containsSubsequence("node 2", "first other", "node 1", "second", "node 2", "third")
                 .doesNotContain("drill");
     }

@@ -16,6 +16,9 @@ public final class PlainBatches {
     private static final int PRODUCER_EPOCH_AT = 51;
     private static final int TRANSACTIONAL = 0x10;
 
+    /** An attribute bit that Kafka does not use. Only salvage files have it. */
+    private static final int WAS_TRANSACTIONAL = 0x4000;
+
     /** The length, attributes and deltas of a record. */
     private static final int RECORD_OVERHEAD_MAX = 21;
 
@@ -103,11 +106,21 @@ public final class PlainBatches {
         return withoutTransaction(batch, sequence);
     }
 
-    /** A copy of a committed batch that is visible without its transaction's marker. */
+    /** A copy of a committed batch for a salvage file, which is visible without its transaction's marker. */
     public static ByteBuffer committed(BatchView batch) {
         ByteBuffer copy =
                 ByteBuffer.allocate(batch.sizeInBytes()).put(batch.bytes()).flip();
-        return batch.transactional() ? withoutTransaction(copy, batch.baseSequence()) : copy;
+        if (!batch.transactional()) {
+            return copy;
+        }
+        copy.putShort(ATTRIBUTES_AT, (short) (copy.getShort(ATTRIBUTES_AT) | WAS_TRANSACTIONAL));
+        return withoutTransaction(copy, batch.baseSequence());
+    }
+
+    /** Whether a transaction has written the batch, or the one of which it is a {@link #committed} copy. */
+    public static boolean isFromTransaction(BatchView batch) {
+        return batch.magic() == RecordBatch.MAGIC_VALUE_V2
+                && (batch.bytes().getShort(ATTRIBUTES_AT) & (TRANSACTIONAL | WAS_TRANSACTIONAL)) != 0;
     }
 
     private static ByteBuffer withoutTransaction(ByteBuffer batch, int sequence) {

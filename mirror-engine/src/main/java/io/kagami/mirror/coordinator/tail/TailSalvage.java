@@ -174,6 +174,7 @@ public final class TailSalvage {
         List<Notice> causes = new ArrayList<>();
         causes.add(StatusCode.TAIL_SAVED
                 .of(partitions.stream().mapToLong(Progress::records).sum())
+                .with("stopId", topic.desiredIndex())
                 .with("firstMark", TailRange.firstMark(topic.desiredIndex()))
                 .with("endMark", TailRange.firstMark(topic.desiredIndex() + 1)));
         failed.values()
