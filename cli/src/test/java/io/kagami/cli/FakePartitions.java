@@ -225,7 +225,8 @@ public final class FakePartitions implements ClusterClient {
     public CompletableFuture<Reply> sendToAny(ApiMessage request) {
         if (request instanceof PrivateMessage call) {
             return receipts == null
-                    ? CompletableFuture.failedFuture(new UnsupportedApi(call.api().toString()))
+                    ? CompletableFuture.failedFuture(
+                            new UnsupportedApi(call.api().toString()))
                     : CompletableFuture.completedFuture(new Answer(PrivateMessages.response(
                             call.api(), new ReadMirrorLedgerResponse((short) 0, null, receipts, -1))));
         }

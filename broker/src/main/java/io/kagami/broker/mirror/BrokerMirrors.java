@@ -274,7 +274,8 @@ public final class BrokerMirrors implements AutoCloseable {
         return engine.sourceResponds(mirror);
     }
 
-    public CompletionStage<SourceCommit> checkCommit(String mirror, String transactionalId, long producerId, int epoch) {
+    public CompletionStage<SourceCommit> checkCommit(
+            String mirror, String transactionalId, long producerId, int epoch) {
         return engine.atCoordinator(mirror, coordinator -> coordinator.checkCommit(transactionalId, producerId, epoch));
     }
 

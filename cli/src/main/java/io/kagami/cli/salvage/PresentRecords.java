@@ -60,7 +60,8 @@ final class PresentRecords {
             warnings.accept("Warning: records that the topic still has at their original offsets are not skipped. "
                     + e.getMessage());
         } catch (MalformedRecords e) {
-            throw new Refused("The topic cannot be compared with the file at offset " + offset + ": " + e.getMessage(), e);
+            throw new Refused(
+                    "The topic cannot be compared with the file at offset " + offset + ": " + e.getMessage(), e);
         }
     }
 

@@ -47,7 +47,9 @@ enum Recomputation {
         if (stop == null || stop.containsKey("handover")) {
             return UNKNOWN;
         }
-        return stop.containsKey("cut") || stop.containsKey("cutMissed") || mirrorsWithGroups.contains(stop.get("mirror"))
+        return stop.containsKey("cut")
+                        || stop.containsKey("cutMissed")
+                        || mirrorsWithGroups.contains(stop.get("mirror"))
                 ? POSSIBLE
                 : UNLIKELY;
     }

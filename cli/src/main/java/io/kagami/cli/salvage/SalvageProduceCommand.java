@@ -102,7 +102,8 @@ public final class SalvageProduceCommand implements Callable<Integer> {
     @Option(
             names = TRANSACTIONS,
             paramLabel = "ACTION",
-            description = "Whether to 'skip' or 'append' committed transactions. Required if applications may have computed them again.")
+            description =
+                    "Whether to 'skip' or 'append' committed transactions. Required if applications may have computed them again.")
     private Transactions transactions;
 
     @Option(names = CLUSTER_ID, paramLabel = "ID", description = "Refuse to produce to any other cluster.")
@@ -184,7 +185,9 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             return;
         }
         Recomputation recomputation = Recomputation.of(wire, topic, screen::printError);
-        long records = doubtful.stream().mapToLong(each -> each.countMissing(recomputation)).sum();
+        long records = doubtful.stream()
+                .mapToLong(each -> each.countMissing(recomputation))
+                .sum();
         if (records > 0) {
             throw new Refused("Nothing was written, because applications may have computed "
                     + Numbers.of(records, "record") + " of transactions again. Add "
@@ -245,7 +248,9 @@ public final class SalvageProduceCommand implements Callable<Integer> {
         }
         screen.out().println(text);
         if (records.transactional() > 0) {
-            screen.out().println("  including " + Numbers.of(records.transactional(), "record") + " of committed transactions");
+            screen.out()
+                    .println("  including " + Numbers.of(records.transactional(), "record")
+                            + " of committed transactions");
         }
         List<String> left = new ArrayList<>();
         leftOut(left, records.controls(), "control record", "");
@@ -298,7 +303,8 @@ public final class SalvageProduceCommand implements Callable<Integer> {
                     screen::printError);
             String target = metadata.clusterId() + "/" + known.topicId() + "/" + writer;
             Path file = job.records().file().toAbsolutePath();
-            this.journalFile = ProduceJournal.locate(file.getParent(), target, Path.of(System.getProperty("user.home")));
+            this.journalFile =
+                    ProduceJournal.locate(file.getParent(), target, Path.of(System.getProperty("user.home")));
             Matcher log = logOf(file);
             this.toOrigin = !log.matches()
                     || log.group(1) == null
@@ -355,7 +361,8 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             } finally {
                 panel.erase();
             }
-            printSkipped(Skip.PRODUCED_EARLIER, " that " + writer + " has already received, according to " + journalFile);
+            printSkipped(
+                    Skip.PRODUCED_EARLIER, " that " + writer + " has already received, according to " + journalFile);
             printSkipped(Skip.AT_ORIGINAL_OFFSET, " that " + writer + " has at the original offsets");
             printSkipped(
                     Skip.TRANSACTION,
@@ -364,14 +371,22 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             if (yes) {
                 printResult();
             } else if (missing.skipped() > 0 && !json) {
-                screen.out().println("That leaves " + Numbers.of(job.records().count() - missing.skipped(), "record") + " to write.");
+                screen.out()
+                        .println("That leaves " + Numbers.of(job.records().count() - missing.skipped(), "record")
+                                + " to write.");
             }
         }
 
         private ProduceJournal openJournal(boolean writable) {
-            if (writable && !job.records().file().toAbsolutePath().resolveSibling(journalFile.getFileName()).equals(journalFile)) {
-                screen.printError("Warning: the journal is " + journalFile
-                        + ", because the file's directory was read-only. Only this user can repeat the command safely.");
+            if (writable
+                    && !job.records()
+                            .file()
+                            .toAbsolutePath()
+                            .resolveSibling(journalFile.getFileName())
+                            .equals(journalFile)) {
+                screen.printError(
+                        "Warning: the journal is " + journalFile
+                                + ", because the file's directory was read-only. Only this user can repeat the command safely.");
             }
             try {
                 return writable || Files.exists(journalFile)
@@ -480,7 +495,8 @@ public final class SalvageProduceCommand implements Callable<Integer> {
                             + batch.get(e.culprit()).offset() + ".";
             return new Refused(
                     e.getMessage() + "." + culprit + " " + Numbers.of(written, "record") + " of "
-                            + job.records().file() + " were written; repeat the command, or resume with --from-offset " + next + ".",
+                            + job.records().file() + " were written; repeat the command, or resume with --from-offset "
+                            + next + ".",
                     e);
         }
     }

@@ -142,7 +142,8 @@ final class TailFiles {
                 lines.add("  "
                         + suggest.apply("salvage produce " + files + " --topic=" + CommandText.quoted(topic)
                                 + (recomputed.test(topic) ? " " + SalvageProduceCommand.TRANSACTIONS + "=skip" : "")
-                                + " " + SalvageProduceCommand.CLUSTER_ID + "=" + CommandText.quoted(clusterId) + " --yes"));
+                                + " " + SalvageProduceCommand.CLUSTER_ID + "=" + CommandText.quoted(clusterId)
+                                + " --yes"));
             }
         }
         return lines;

@@ -43,11 +43,16 @@ class RepeatedRecordsTest {
     }
 
     private static ByteBuffer transactional(long offset, String value) {
-        return batch(offset, value, new BatchBuilder(Codec.NONE).producer(PRODUCER, (short) 0, 0).transactional());
+        return batch(
+                offset,
+                value,
+                new BatchBuilder(Codec.NONE).producer(PRODUCER, (short) 0, 0).transactional());
     }
 
     private static ByteBuffer batch(long offset, String value, BatchBuilder builder) {
-        return builder.baseOffset(offset).append(1, null, UTF_8.encode(value), List.of()).build();
+        return builder.baseOffset(offset)
+                .append(1, null, UTF_8.encode(value), List.of())
+                .build();
     }
 
     private static ByteBuffer inTail(ByteBuffer batch) {
@@ -66,8 +71,9 @@ class RepeatedRecordsTest {
     }
 
     private int produce(String... options) {
-        return shell.run(Stream.concat(Stream.of("salvage", "produce", file.toString(), "--topic=t"), Stream.of(options))
-                .toArray(String[]::new));
+        return shell.run(
+                Stream.concat(Stream.of("salvage", "produce", file.toString(), "--topic=t"), Stream.of(options))
+                        .toArray(String[]::new));
     }
 
     private List<String> values() {

@@ -19,7 +19,11 @@ public record SalvageName(long fromOffset, long toOffset, boolean backup, boolea
     public static SalvageName parse(String fileName) {
         Matcher name = NAME.matcher(fileName);
         return name.matches()
-                ? new SalvageName(Long.parseLong(name.group(1)), Long.parseLong(name.group(2)), name.group(3) != null, name.group(4) != null)
+                ? new SalvageName(
+                        Long.parseLong(name.group(1)),
+                        Long.parseLong(name.group(2)),
+                        name.group(3) != null,
+                        name.group(4) != null)
                 : new SalvageName(0, Long.MAX_VALUE, false, false);
     }
 }

@@ -79,13 +79,7 @@ public final class GroupApis implements AutoCloseable {
         PendingFailovers failovers = new PendingFailovers(partitions);
         MirroredCommits mirroredCommits = new MirroredCommits(cluster.nodeId(), partitions, calls, clocks.wall());
         TransactionHandler producers = new TransactionHandler(
-                transactions,
-                coordinator,
-                commits,
-                partitions,
-                new ProducerIds(cluster),
-                mirroredCommits,
-                failovers);
+                transactions, coordinator, commits, partitions, new ProducerIds(cluster), mirroredCommits, failovers);
         TransactionAdminHandler admin = new TransactionAdminHandler(transactions, partitions, patterns, clocks.wall());
         FindCoordinatorHandler find =
                 new FindCoordinatorHandler(cluster, coordinator, transactions, options.advertised());

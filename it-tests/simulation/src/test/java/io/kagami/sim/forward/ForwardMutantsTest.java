@@ -1,5 +1,6 @@
 package io.kagami.sim.forward;
 
+import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.sim.mutant.Mutant;
 import io.kagami.sim.mutant.MutantSuite;
 import io.kagami.sim.source.WriteFault;
@@ -52,6 +53,13 @@ class ForwardMutantsTest extends MutantSuite {
                     1,
                     ForwardTest::failOverBeforeTheCopy,
                     Mutant.edit(PARTITION, "returning.peek().lastOffset() < log.get().highWatermark()", "true")),
+            mutant(
+                    "a skipped write is acknowledged",
+                    Set.of(Invariant.DURABILITY),
+                    1,
+                    world -> SkippedWriteTest.skipWrite(
+                            world, LedgerEntry.Kind.QUARANTINED, Producer.Kind.JAVA, WriteFault.NONE),
+                    Mutant.edit(PARTITION, "isSkipped(done.write(), done.response())", "false")),
             mutant(
                     "sequences have no gate",
                     Set.of(Invariant.RETRIABLE_ERRORS, Invariant.EXACTLY_ONCE),

@@ -53,7 +53,9 @@ record TargetApis(Source source, Target target, int self) {
             case DESCRIBE_TRANSACTIONS ->
                 new DescribeTransactionsResponseData()
                         .setTransactionStates(((DescribeTransactionsRequestData) request)
-                                .transactionalIds().stream().map(this::transaction).toList());
+                                .transactionalIds().stream()
+                                        .map(this::transaction)
+                                        .toList());
             case CREATE_TOPICS -> create((CreateTopicsRequestData) request);
             case CREATE_PARTITIONS -> grow((CreatePartitionsRequestData) request);
             case DELETE_TOPICS -> delete((DeleteTopicsRequestData) request);

@@ -133,8 +133,7 @@ public final class CommitCheck {
         private final Set<Long> producerIds = new HashSet<>();
         private final Map<Long, Integer> epochs = new HashMap<>();
         private final Set<Long> open = new HashSet<>();
-        private final CompletableFuture<Void> done =
-                flow.delay(GATHER_MS).thenCompose(later -> passes.run(this::read));
+        private final CompletableFuture<Void> done = flow.delay(GATHER_MS).thenCompose(later -> passes.run(this::read));
 
         private boolean unsupported;
         private String problem;
