@@ -29,7 +29,7 @@ class SkippedWriteTest {
         producer.write(1);
         world.flush();
         // The retry after a lost response arrives when the mirror has passed the batch.
-        producer.delayResponses(fault == WriteFault.NONE ? 0 : 2_000);
+        producer.delayResponses(fault == WriteFault.NONE ? 0 : 1_200);
         world.failNextWrite(fault);
 
         SourceLog log = world.log(0);
@@ -46,6 +46,7 @@ class SkippedWriteTest {
         world.source.produce(log);
         log.delayMs = 0;
 
+        world.flush();
         world.requireWritten();
         assertThat(world.mirror.ledger()).extracting(LedgerEntry::kind).contains(loss);
         assertThat(write.offset).isGreaterThan(skipped);
