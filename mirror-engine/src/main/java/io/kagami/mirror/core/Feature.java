@@ -48,10 +48,10 @@ public enum Feature {
     BUCKET(7),
     /** Lag checkpoints may be replicated without a flush, and offset gaps allow for their loss. */
     PROVISIONAL_LAG(7),
-    /** The source confirms a repeated commit of transaction version 1. */
-    COMMIT_CHECK(8),
     /** The tail of a stopped topic on its source is stored and can be salvaged. */
     SOURCE_TAIL(7),
+    /** The source confirms a repeated commit of transaction version 1. */
+    COMMIT_CHECK(8),
     /** A head can outrank a log that has lost records, which its leader then refills from the bucket. */
     BUCKET_REFILL(8);
 
