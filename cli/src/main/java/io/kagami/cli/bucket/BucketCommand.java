@@ -169,7 +169,8 @@ public final class BucketCommand implements Runnable {
             sortOptions = false,
             description = {
                 "Delete the whole backup of a cluster that no longer writes.",
-                "It refuses a cluster that is pinned, or has written in the last four intervals or the last minute.",
+                "It refuses a cluster that has written in the last four intervals or the last minute, and one whose objects a pin or another cluster needs.",
+                "For a recovered cluster, it also removes the pin that keeps its inherited records.",
                 "After an interruption, run the same command again."
             },
             footer = {"  kagami bucket delete CLUSTER --config server.properties"})
@@ -181,7 +182,9 @@ public final class BucketCommand implements Runnable {
         @Option(names = "--yes", description = "Skip the prompt. Required without a terminal.")
         private boolean yes;
 
-        @Option(names = "--accept-loss", description = "Also delete offloaded records, which have no other copy.")
+        @Option(
+                names = "--accept-loss",
+                description = "Also delete offloaded records that no running cluster's backup has.")
         private boolean acceptLoss;
 
         @Option(names = "--json", description = "Print JSON.")

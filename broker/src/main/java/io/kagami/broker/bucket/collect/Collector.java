@@ -16,11 +16,12 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Deletes a cluster's expired points, and then the objects that nothing needs any more.
+ * Deletes a cluster's expired points, and then its objects that no point or pin of any cluster needs.
  *
  * <p>An object below a point's floor that the point does not reference is never referenced by a later one. That stays true, so a collector
  * needs no fence: it may be deposed, run beside another, or have its requests delayed.
@@ -28,7 +29,6 @@ import java.util.function.Predicate;
  * <p>A point, pin, page or directory that cannot be read protects all objects up to its round, which include all that it may reference.
  */
 record Collector(ObjectStore store, String prefix, long intervalMs, long historyMs, int windowKeys) {
-    private static final int PIN_LISTINGS_MAX = 10;
     private static final int COMPLETE_POINTS_MAX = 3;
 
     Collector(ObjectStore store, String prefix, BucketConfig config) {
@@ -46,7 +46,11 @@ record Collector(ObjectStore store, String prefix, long intervalMs, long history
         PointKey oldest = all.get(expired);
         List<PointKey> kept = expiredCompletePoints(all, expired);
         Deletions deletions = new Deletions(store);
-        Companions companions = new Companions(store, settledPins(points));
+        Companions companions = new Companions(
+                store,
+                points.settledPins().stream()
+                        .filter(pin -> pin.point().prefix().equals(prefix))
+                        .toList());
         if (expired > 0 && !companions.pins().isEmpty()) {
             keepSubstitutes(companions, all.get(0), oldest);
         }
@@ -56,6 +60,7 @@ record Collector(ObjectStore store, String prefix, long intervalMs, long history
                 .map(PointKey::path)
                 .toList());
         KeyWindow needed = new KeyWindow(windowKeys);
+        ForeignMarks foreign = new ForeignMarks(needed);
         boolean inherits = false;
         do {
             Marks marks = new Marks(store, needed);
@@ -68,16 +73,17 @@ record Collector(ObjectStore store, String prefix, long intervalMs, long history
                     marks.protectUpTo(key.round());
                 }
             }
-            for (Points.Pin pin : settledPins(points)) {
+            for (Points.Pin pin : new Dependents(store, prefix).walk(foreign)) {
                 marks.add(pin.point(), pin.path());
             }
-            deletions.deleteData(prefix, floor, marks::lack);
+            deletions.deleteData(prefix, floor, key -> key.round() > foreign.protectedRound && marks.lack(key));
             inherits |= marks.protectedRound >= 0 || !Set.of(prefix).containsAll(marks.prefixes);
         } while (needed.advance());
         if (!inherits) {
-            deletions.delete(points.pinsNamed(Points.inheritedPinName(prefix)).stream()
-                    .map(Points.Pin::path)
-                    .toList());
+            deletions.delete(points.inheritedPinKeys(prefix));
+        }
+        if (foreign.damage.isPresent()) {
+            throw foreign.damage.get();
         }
         return deletions.requireAll();
     }
@@ -122,7 +128,7 @@ record Collector(ObjectStore store, String prefix, long intervalMs, long history
         } while (staying.advance());
     }
 
-    private static void requireUnreadable(BucketException failure) throws BucketException {
+    static void requireUnreadable(BucketException failure) throws BucketException {
         if (!failure.isLoss() && failure.kind() != BucketException.Kind.UNSUPPORTED) {
             throw failure;
         }
@@ -161,17 +167,29 @@ record Collector(ObjectStore store, String prefix, long intervalMs, long history
         return kept;
     }
 
-    /** A listing is not atomic, so a single one can miss both a pin and the one that replaces it. */
-    private List<Points.Pin> settledPins(Points points) throws BucketException {
-        List<Points.Pin> pins = points.pins(prefix);
-        for (int listings = 1; listings < PIN_LISTINGS_MAX; listings++) {
-            List<Points.Pin> previous = pins;
-            pins = points.pins(prefix);
-            if (pins.equals(previous)) {
-                return pins;
+    /** What the {@link Dependents} need. It is kept apart from the cluster's own marks, which decide on the cluster's pin. */
+    private static final class ForeignMarks implements Dependents.Listener {
+        private final KeyWindow needed;
+        private long protectedRound = -1;
+        /** It may hold up the collection for good, and only its own cluster would report it. */
+        private Optional<BucketException> damage = Optional.empty();
+
+        ForeignMarks(KeyWindow needed) {
+            this.needed = needed;
+        }
+
+        @Override
+        public void onReference(Dependents.Holder holder, ObjectKey key) {
+            needed.add(key);
+        }
+
+        @Override
+        public void onUnreadable(Dependents.Holder holder, long round, BucketException cause) {
+            protectedRound = Math.max(protectedRound, round);
+            if (cause.kind() != BucketException.Kind.MISSING) {
+                damage = Optional.of(cause);
             }
         }
-        throw new BucketException(BucketException.Kind.UNAVAILABLE, "", "the pins change with every listing");
     }
 
     private static final class Marks implements References.Visitor {

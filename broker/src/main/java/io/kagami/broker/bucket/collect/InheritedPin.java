@@ -1,5 +1,6 @@
 package io.kagami.broker.bucket.collect;
 
+import io.kagami.broker.bucket.format.Heartbeats;
 import io.kagami.broker.bucket.format.Point;
 import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.store.BucketException;
@@ -17,7 +18,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Checks that the cluster's pin keeps the objects that its heads have under other prefixes. For one thread at a time. */
+/**
+ * Checks that the cluster's pin keeps the objects that its heads have under other prefixes. Until the cluster stores points, it also sends the
+ * {@link Heartbeats} that keep a command from removing the pin. For one thread at a time.
+ */
 final class InheritedPin {
     private final ObjectStore store;
     private String checkedPrefix = "";
@@ -40,6 +44,9 @@ final class InheritedPin {
         }
         checkedPrefix = bucket.prefix();
         sufficient = pins;
+        if (!pins.isEmpty() && bucket.progress().storedRound() == 0) {
+            new Heartbeats(store).send(bucket.prefix());
+        }
         return Optional.empty();
     }
 

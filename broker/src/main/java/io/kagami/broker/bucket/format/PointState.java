@@ -4,6 +4,7 @@ import io.kagami.broker.config.BrokerKey;
 import io.kagami.broker.config.DynamicConfigValidator;
 import io.kagami.broker.metadata.core.ByteReader;
 import io.kagami.broker.metadata.core.ByteWriter;
+import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.ClusterRecord;
 import io.kagami.broker.metadata.core.ClusterRecordCodec;
 import io.kagami.broker.metadata.core.ClusterSecrets;
@@ -57,6 +58,11 @@ public record PointState(ClusterState state, List<String> missing) {
     /** @throws IllegalStateException if a later release has written the metadata */
     public static ClusterState withoutSecrets(Point point) {
         return ClusterSnapshot.decode(Utils.toArray(point.metadata()));
+    }
+
+    /** As {@link #withoutSecrets}, but empty for a pin that has only heads. */
+    public static Optional<ClusterImage> imageOf(Point point) {
+        return point.metadata().hasRemaining() ? Optional.of(withoutSecrets(point)) : Optional.empty();
     }
 
     /** A mirror keeps the secrets that cannot be decrypted, so that its key can still be added later. */

@@ -29,10 +29,20 @@ public record Points(ObjectStore store) {
 
     private static final String INHERITED = "used-by-";
     private static final String KEPT = "kept-";
+    private static final int PIN_LISTINGS_MAX = 10;
 
     /** The pin by which the cluster with this prefix keeps the chunks that it has inherited. */
     public static String inheritedPinName(String heir) {
         return INHERITED + heir;
+    }
+
+    /** The reverse of {@link #inheritedPinName}; empty for other pins. */
+    public static Optional<String> heirOf(String pinName) {
+        return pinName.startsWith(INHERITED) ? Optional.of(pinName.substring(INHERITED.length())) : Optional.empty();
+    }
+
+    static String inheritedPinDirectory(String heir) {
+        return PINS + "/" + inheritedPinName(heir) + "/";
     }
 
     /** The pin of records that a truncation has removed. */
@@ -73,6 +83,16 @@ public record Points(ObjectStore store) {
                     : List.of(path());
         }
 
+        /** The cluster whose {@linkplain Points#inheritedPinName inherited} chunks it keeps. */
+        public Optional<String> heir() {
+            return heirOf(name);
+        }
+
+        /** The one cluster that it belongs to. */
+        public String owner() {
+            return heir().orElse(point.prefix());
+        }
+
         /** Whether the cluster has added it, because its point has offsets that a pinned one has lost. */
         public boolean isCompanion() {
             return name.startsWith(COMPANION);
@@ -85,9 +105,15 @@ public record Points(ObjectStore store) {
     }
 
     /** The directories that may be a cluster's. A foreign one has no points. */
-    public List<String> clusters() throws BucketException {
-        return Stream.concat(store.directories().stream(), pins().stream().map(pin -> pin.point.prefix()))
+    public List<String> directories() throws BucketException {
+        return store.directories().stream()
                 .filter(prefix -> !prefix.equals(PINS) && !prefix.equals(SPARES))
+                .toList();
+    }
+
+    /** As {@link #directories}, with the clusters of which only pinned points are left. */
+    public List<String> clusters() throws BucketException {
+        return Stream.concat(directories().stream(), pins().stream().map(pin -> pin.point.prefix()))
                 .distinct()
                 .sorted()
                 .toList();
@@ -142,7 +168,7 @@ public record Points(ObjectStore store) {
         failure.requireLoss();
         if (failure.kind() == BucketException.Kind.MISSING
                 && !hasAny(PointKey.directory(prefix))
-                && !hasAny(PINS + "/" + inheritedPinName(prefix) + "/")) {
+                && !hasAny(inheritedPinDirectory(prefix))) {
             throw new BucketException(
                     BucketException.Kind.UNAVAILABLE, "", "this node sees none of the cluster's points");
         }
@@ -160,6 +186,19 @@ public record Points(ObjectStore store) {
     /** With an entry for each stored copy. */
     public List<Pin> pins() throws BucketException {
         return withSpares("/");
+    }
+
+    /** A listing is not atomic, so a single one can miss both a pin and the one that replaces it. */
+    public List<Pin> settledPins() throws BucketException {
+        List<Pin> pins = pins();
+        for (int listings = 1; listings < PIN_LISTINGS_MAX; listings++) {
+            List<Pin> previous = pins;
+            pins = pins();
+            if (pins.equals(previous)) {
+                return pins;
+            }
+        }
+        throw new BucketException(BucketException.Kind.UNAVAILABLE, "", "the pins change with every listing");
     }
 
     private List<Pin> withSpares(String directory) throws BucketException {
@@ -231,12 +270,14 @@ public record Points(ObjectStore store) {
 
     /**
      * Keeps the objects of these heads, which must be parts of the cluster's current ones. No collector takes them before the history has passed.
-     * A repeated call only adds a missing copy.
+     * A repeated call only adds a missing copy. A clone of the cluster arrives at the same names, and releases its own pins.
      *
      * @param name a {@linkplain #isReserved reserved} one
      */
     public void pinHeads(String name, BucketState bucket, Map<PartitionId, BucketHead> heads) throws BucketException {
-        List<Pin> stored = pinsNamed(name);
+        List<Pin> stored = pinsNamed(name).stream()
+                .filter(pin -> pin.point.prefix().equals(bucket.prefix()))
+                .toList();
         long nowMs = Math.max(0, Platform.current().wallClock().millis());
         Pin pin = stored.isEmpty()
                 ? new Pin(
@@ -257,12 +298,27 @@ public record Points(ObjectStore store) {
         }
     }
 
+    /** The name of a {@linkplain #isKept kept} pin identifies its records, so any pin of that name has them. */
     public Point pinned(String name) throws BucketException {
-        Optional<Pin> pin = pinsNamed(name).stream().findFirst();
-        if (pin.isEmpty()) {
+        List<PointKey> keys =
+                pinsNamed(name).stream().map(Pin::point).distinct().toList();
+        if (keys.isEmpty()) {
             throw new BucketException(BucketException.Kind.MISSING, PINS + "/" + name, "there is no such pin");
         }
-        return read(pin.get().point);
+        if (keys.size() > 1 && !isKept(name)) {
+            throw new BucketException(
+                    BucketException.Kind.MISCONFIGURED,
+                    PINS + "/" + name,
+                    "several points have a pin of that name, so name the point by its key");
+        }
+        return read(keys.get(0));
+    }
+
+    /** The keys of the cluster's {@linkplain #inheritedPinName pin} and of its {@linkplain Heartbeats heartbeat}. */
+    public List<String> inheritedPinKeys(String heir) throws BucketException {
+        List<String> keys = new ArrayList<>();
+        store.list(inheritedPinDirectory(heir), "", entry -> keys.add(entry.key()));
+        return keys;
     }
 
     public void unpin(String name) throws BucketException {

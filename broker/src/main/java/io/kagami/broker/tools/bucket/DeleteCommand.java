@@ -1,14 +1,11 @@
 package io.kagami.broker.tools.bucket;
 
 import io.kagami.broker.bucket.collect.Deletions;
-import io.kagami.broker.bucket.format.Point;
+import io.kagami.broker.bucket.collect.Dependents;
 import io.kagami.broker.bucket.format.PointKey;
-import io.kagami.broker.bucket.format.PointState;
 import io.kagami.broker.bucket.format.Points;
-import io.kagami.broker.bucket.round.OnlyCopy;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
-import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.broker.tools.command.StorageTool;
 import io.kagami.mirror.Texts;
@@ -17,21 +14,17 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kagami bucket delete}: deletes the backup of a cluster that has stopped writing. Like a collector, it deletes the points and then looks for pins. */
+/** {@code kagami bucket delete}: deletes the backup and the pin of a stopped cluster. Like a collector, it deletes the points and then looks for {@link Dependents}. */
 final class DeleteCommand implements BucketCommand.Subcommand {
-    private static final int QUIET_INTERVALS = 4;
-    private static final long QUIET_MS_MIN = 60_000;
-
     @Parameters(paramLabel = "CLUSTER")
     private String prefix;
 
@@ -55,31 +48,41 @@ final class DeleteCommand implements BucketCommand.Subcommand {
         session.requireWritable();
         PrintStream out = report.open(session);
         requireKnown(session);
-        requireUnpinned(session, "");
+        requireUnused(session, "");
         List<PointKey> points = session.points().list(prefix);
         Usage usage = usage(session.store());
-        if (usage.sizes.getCount() == 0) {
+        String pin = Points.inheritedPinName(prefix);
+        boolean inherits = !session.points().pinsNamed(pin).isEmpty();
+        if (usage.sizes.getCount() == 0 && !inherits) {
             throw new CommandRefused(Printable.of(prefix) + " has no backup. The list command shows the clusters.");
         }
-        requireQuiet(session, points, usage.times.getMax());
-        requireOtherCopy(session, points);
-        String content = Report.count(points.size(), "point") + " and " + Progress.size(usage.sizes.getSum())
-                + " of the cluster " + Printable.of(prefix);
-        confirm(session, content);
-        requireUnpinned(session, "");
+        DiscardChecks checks = requireDiscardable(session, points, usage);
+        String content = Report.count(points.size(), "point") + (inherits ? ", the pin " + Printable.of(pin) : "")
+                + " and " + Progress.size(usage.sizes.getSum()) + " of the cluster " + Printable.of(prefix);
+        if (!yes) {
+            confirm(
+                    session,
+                    "This deletes " + content + " for good."
+                            + (points.isEmpty() || checks.hasOtherWriter()
+                                    ? ""
+                                    : " No other cluster is storing points here, so this may be the last backup of its records."));
+            requireDiscardable(session, points, usage);
+        }
+        requireUnused(session, "");
         if (!Set.copyOf(points).containsAll(session.points().list(prefix))) {
             throw new CommandRefused("The cluster has just stored a new point. Stop it, or remove its bucket.url.");
         }
         Deletions deletions = new Deletions(session.store());
         deletions.delete(points.stream().map(PointKey::path).toList());
+        deletions.requireAll();
+        requireUnused(session, " Its other points are deleted.");
         deletions.delete(session.points().pins(prefix).stream()
                 .filter(Points.Pin::isCompanion)
                 .map(Points.Pin::path)
                 .toList());
         deletions.requireAll();
-        requireUnpinned(session, " Its other points are deleted.");
         deletions.deleteData(prefix, Long.MAX_VALUE, any -> true);
-        session.points().unpin(Points.inheritedPinName(prefix));
+        session.store().delete(session.points().inheritedPinKeys(prefix));
         report.print(
                 out,
                 Report.object(
@@ -95,9 +98,23 @@ final class DeleteCommand implements BucketCommand.Subcommand {
         return StorageTool.OK;
     }
 
+    private DiscardChecks requireDiscardable(BucketSession session, List<PointKey> points, Usage usage)
+            throws BucketException {
+        DiscardChecks checks = new DiscardChecks(session, prefix, points, usage.times);
+        checks.requireQuiet();
+        if (!acceptLoss) {
+            checks.requireOtherCopy();
+        }
+        return checks;
+    }
+
+    /** A frozen cluster has only its pin. */
     private void requireKnown(BucketSession session) throws BucketException {
-        List<String> similar = session.points().clusters().stream()
+        List<String> similar = Stream.concat(
+                        session.points().clusters().stream(),
+                        session.points().pins().stream().map(Points.Pin::owner))
                 .filter(each -> each.startsWith(prefix))
+                .distinct()
                 .toList();
         if (!similar.contains(prefix)) {
             throw new CommandRefused(session.config().url() + " has no cluster " + Printable.of(prefix) + ". "
@@ -107,30 +124,21 @@ final class DeleteCommand implements BucketCommand.Subcommand {
         }
     }
 
-    private void requireUnpinned(BucketSession session, String state) throws BucketException {
-        List<Points.Pin> pins = session.points().userPins(prefix);
-        if (!pins.isEmpty()) {
-            throw new CommandRefused(
-                    "The cluster is pinned by " + Texts.named(pins, pin -> Printable.of(pin.name())) + "." + state
-                            + " Unless a recovery needs them, remove the pins with pin NAME --off, and try again.");
+    /** No option overrides this, because the loss would be another cluster's or a pin's. */
+    private void requireUnused(BucketSession session, String state) throws BucketException {
+        Dependents.Found found = new Dependents(session.store(), prefix).find();
+        String subject = "The backup of " + Printable.of(prefix);
+        if (!found.clusters().isEmpty()) {
+            throw new CommandRefused(subject + " has records that these clusters need: "
+                    + Texts.named(found.clusters(), Printable::of) + "." + state
+                    + " Try again when they have taken over, copied the records, and outlived bucket.history.ms."
+                    + " A cluster that was itself replaced or discarded must be deleted before this one.");
         }
-    }
-
-    /** A cluster that has stopped writing may only be down for now. */
-    private void requireOtherCopy(BucketSession session, List<PointKey> points) throws BucketException {
-        if (acceptLoss || points.isEmpty()) {
-            return;
-        }
-        String remedy = " If that cluster will never run again under this name, add --accept-loss.";
-        try {
-            Point newest = session.points().read(points.get(points.size() - 1));
-            if (newest.heads().values().stream().anyMatch(BucketHead::isOffloaded)) {
-                throw new CommandRefused("The bucket may have the only copy of the offloaded records of "
-                        + OnlyCopy.topics(PointState.withoutSecrets(newest), newest.heads()) + "." + remedy);
-            }
-        } catch (BucketException e) {
-            throw new CommandRefused("The newest point is unreadable, so the cluster may have offloaded records: "
-                    + e.getMessage() + "." + remedy);
+        if (!found.pins().isEmpty()) {
+            throw new CommandRefused(subject + " is pinned by "
+                    + Texts.named(found.pins(), pin -> Printable.of(pin.name()) + " of " + Printable.of(pin.owner()))
+                    + "." + state
+                    + " If nobody needs those pins, remove them with pin NAME --off, and try again.");
         }
     }
 
@@ -147,36 +155,7 @@ final class DeleteCommand implements BucketCommand.Subcommand {
         return usage;
     }
 
-    private void requireQuiet(BucketSession session, List<PointKey> points, long writtenMs) throws BucketException {
-        long quietMs = Math.max(
-                QUIET_MS_MIN,
-                QUIET_INTERVALS * Report.intervalMs(points, session.config().intervalMs()));
-        long silentMs = Math.max(0, storeTimeMs(session.store()) - writtenMs);
-        if (silentMs < quietMs) {
-            throw new CommandRefused("The cluster is still writing: its last object is " + Times.duration(silentMs)
-                    + " old. Stop it or remove its bucket.url," + " and try again when it has written nothing for "
-                    + Times.duration(quietMs) + ".");
-        }
-    }
-
-    /** Reads the store's clock from a new object, because this machine's may be wrong. Returns 0 if the cluster has collected that object. */
-    private long storeTimeMs(ObjectStore store) throws BucketException {
-        String probe = new ObjectKey(prefix, 0, 0).path();
-        AtomicLong timeMs = new AtomicLong();
-        store.put(probe, List.of(ByteBuffer.allocate(1)));
-        store.list(ObjectKey.directory(prefix), "", entry -> {
-            timeMs.set(entry.key().equals(probe) ? entry.modifiedMs() : 0);
-            return entry.key().compareTo(probe) < 0;
-        });
-        store.delete(List.of(probe));
-        return timeMs.get();
-    }
-
-    private void confirm(BucketSession session, String content) throws IOException {
-        if (yes) {
-            return;
-        }
-        String warning = "This deletes " + content + " for good.";
+    private static void confirm(BucketSession session, String warning) throws IOException {
         if (!Boolean.getBoolean("kagami.interactive")) {
             throw new CommandRefused(warning + " Add --yes to confirm.");
         }

@@ -6,10 +6,12 @@ import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.tools.command.StorageTool;
+import io.kagami.mirror.Texts;
 import io.kagami.protocol.Printable;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Objects;
 import java.util.Optional;
 import picocli.CommandLine.Mixin;
@@ -45,33 +47,85 @@ final class PinCommand implements BucketCommand.Subcommand {
         session.requireWritable();
         PrintStream out = report.open(session);
         List<Points.Pin> existing = session.points().pinsNamed(name);
-        PointKey point = off ? release(session, existing) : pin(session, existing);
+        Points.Pin pin = off ? release(session, existing) : new Points.Pin(name, pin(session, existing), 0);
+        String point = "the point of " + Times.format(pin.point().timeMs()) + " of the cluster "
+                + Printable.of(pin.point().prefix());
         report.print(
                 out,
-                Report.object("name", name, "pinned", !off, "point", Report.json(point)),
+                Report.object("name", name, "cluster", pin.owner(), "pinned", !off, "point", Report.json(pin.point())),
                 List.of(
                         off
-                                ? "Removed the pin " + name + " from the point of " + Times.format(point.timeMs()) + "."
-                                : "Pinned as " + name + ". The point stays until you remove the pin with --off."));
+                                ? "Removed the pin " + name + " from " + point + "."
+                                : "Pinned " + point + " as " + name
+                                        + ". It stays until you remove the pin with --off."));
         return StorageTool.OK;
     }
 
-    private PointKey release(BucketSession session, List<Points.Pin> existing) throws BucketException {
-        String cluster = Objects.requireNonNullElse(session.options().cluster, "");
+    private Points.Pin release(BucketSession session, List<Points.Pin> existing) throws BucketException {
+        List<Points.Pin> pins = select(existing, Objects.requireNonNullElse(session.options().cluster, ""));
+        Points.Pin pin = pins.get(0);
+        if (Points.isKept(name) && !acceptLoss) {
+            throw new CommandRefused(
+                    "The pin " + name + " may keep the only copy of " + records(session, pin) + " that the cluster "
+                            + Printable.of(pin.owner())
+                            + " has salvaged or handed over. If nobody needs those records any more, add --accept-loss.");
+        }
+        if (pin.heir().isPresent() && !acceptLoss) {
+            requireDiscarded(session, pin.owner());
+        }
+        session.store()
+                .delete(
+                        pin.heir().isPresent()
+                                ? session.points().inheritedPinKeys(pin.owner())
+                                : pins.stream().map(Points.Pin::path).toList());
+        return pin;
+    }
+
+    private static String records(BucketSession session, Points.Pin pin) throws BucketException {
+        try {
+            return "up to "
+                    + Report.count(
+                            session.points().read(pin.point()).heads().values().stream()
+                                    .mapToLong(head -> head.endOffset() - head.startOffset())
+                                    .sum(),
+                            "record");
+        } catch (BucketException e) {
+            e.requireLoss();
+            return "an unknown number of records";
+        }
+    }
+
+    /** The copies of one cluster's pin. That of a recovered cluster is also found under the cluster of its point, where the list command shows it. */
+    private List<Points.Pin> select(List<Points.Pin> existing, String cluster) {
+        boolean whole = existing.stream().anyMatch(pin -> pin.owner().equals(cluster));
         List<Points.Pin> pins = existing.stream()
-                .filter(pin -> pin.point().prefix().startsWith(cluster))
+                .filter(pin -> whole
+                        ? pin.owner().equals(cluster)
+                        : pin.owner().startsWith(cluster)
+                                || pin.point().prefix().startsWith(cluster))
                 .toList();
-        if (pins.isEmpty()) {
+        List<String> owners = pins.stream().map(Points.Pin::owner).distinct().toList();
+        if (owners.isEmpty()) {
             throw new CommandRefused("There is no pin " + name + (existing.isEmpty() ? "" : " in that cluster")
                     + ". The list command shows the pins.");
         }
-        if (Points.isReserved(name) && !acceptLoss) {
-            throw new CommandRefused("The pin " + name
-                    + " may keep the only copy of records that a cluster serves or has salvaged. A running cluster releases a used-by pin by itself."
-                    + " If nobody needs those records any more, add --accept-loss.");
+        if (owners.size() > 1) {
+            throw new CommandRefused("Several clusters have a pin " + name + ". Choose one with --cluster: "
+                    + Texts.named(owners, Printable::of));
         }
-        session.store().delete(pins.stream().map(Points.Pin::path).toList());
-        return pins.get(0).point();
+        return pins;
+    }
+
+    private void requireDiscarded(BucketSession session, String heir) throws BucketException {
+        if (!session.points().list(heir).isEmpty()
+                || !session.points().userPins(heir).isEmpty()) {
+            throw new CommandRefused("The pin " + name + " keeps records of the cluster " + Printable.of(heir)
+                    + ", which has points or pins of its own. That cluster removes the pin when they no longer need it."
+                    + " If the cluster is gone, the delete command removes its backup and its pin.");
+        }
+        DiscardChecks checks = new DiscardChecks(session, heir, List.of(), new LongSummaryStatistics());
+        checks.requireQuiet();
+        checks.requireOtherCopy();
     }
 
     private PointKey pin(BucketSession session, List<Points.Pin> existing) throws BucketException {
@@ -82,6 +136,13 @@ final class PinCommand implements BucketCommand.Subcommand {
             throw CommandRefused.usage("clusters use that name's prefix for their own pins. Choose another name.");
         }
         Point point = PointChoice.of(session, at, each -> each.key().complete()).point();
+        String owner = new Points.Pin(name, point.key(), 0).owner();
+        for (Points.Pin pin : existing) {
+            if (!pin.owner().equals(owner)) {
+                throw new CommandRefused("The cluster " + Printable.of(pin.owner()) + " has a pin " + name
+                        + " in this bucket. Choose another name.");
+            }
+        }
         if (existing.stream().anyMatch(pin -> !pin.point().equals(point.key()))) {
             throw new CommandRefused("The pin " + name + " already keeps the point of "
                     + Times.format(existing.get(0).point().timeMs())

@@ -1,6 +1,7 @@
 package io.kagami.broker.tools.bucket;
 
 import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.ClusterState;
@@ -102,8 +103,8 @@ record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery m
     void dependsOn(String pin) {
         print("The cluster needs the bucket, where the pin " + pin
                 + " keeps its records. After a take-over, it copies them and removes the pin.");
-        print("Only if you discard the cluster instead, remove the pin yourself:");
-        print("  kagami bucket pin " + CommandText.quoted(pin) + " --off --accept-loss --config "
+        print("If you discard the cluster instead, stop it, and then delete what it has in the bucket:");
+        print("  kagami bucket delete " + CommandText.quoted(Points.heirOf(pin).orElseThrow()) + " --config "
                 + CommandText.quoted(session.options().config));
     }
 

@@ -11,6 +11,7 @@ import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.MemoryStore;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.metadata.core.BucketHead;
+import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.broker.metadata.core.ObjectKey;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -150,6 +151,95 @@ class CollectorTest {
         collect();
         assertThat(points.pins()).isEmpty();
         assertThat(store.objects).doesNotContainKey(chunk);
+    }
+
+    /** The second cluster has an index page of its own, which lists inherited chunks. */
+    private PointKey pointOfSecondCluster() throws BucketException {
+        StoredHistory second = history.recover(history.run(30, true), "b");
+        PointKey point = second.run(24, true);
+        points.unpin(Points.inheritedPinName("b"));
+        history.run(100, true);
+        return point;
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"point", "used-by-c", "incident", "_for-1", "kept-salvage"})
+    void aPointOrPinOfALaterClusterKeepsWhatItHasInherited(String holder) throws IOException {
+        Point point = points.read(pointOfSecondCluster());
+        if (Points.isKept(holder)) {
+            points.pinHeads(
+                    holder,
+                    BucketState.inheriting(new BucketState.Target("", "b", 0, List.of()), Map.of(), 20_000),
+                    point.heads());
+            store.objects.remove(points.pinsNamed(holder).get(0).path());
+        } else if (!holder.equals("point")) {
+            points.pin(holder, point);
+        }
+        if (!holder.equals("point")) {
+            store.objects.keySet().removeIf(key -> key.startsWith("b/points/"));
+        }
+        assertThat(collect(4)).isPositive();
+
+        assertReadable(
+                holder.equals("point")
+                        ? points.list("b")
+                        : List.of(points.pinsNamed(holder).get(0).point()));
+        store.objects.keySet().removeIf(key -> key.contains("b/points/"));
+        assertThat(collect()).isPositive();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aPinOfALaterClusterIsSeenWheneverItReplacesItsPointOrAnotherPin(boolean moved) throws IOException {
+        Point point = points.read(pointOfSecondCluster());
+        if (moved) {
+            points.pin("z", point);
+            store.objects.keySet().removeIf(key -> key.startsWith("b/points/"));
+        }
+        Map<String, byte[]> before = Map.copyOf(store.objects);
+        AtomicInteger left = new AtomicInteger();
+        for (int step = 1; left.get() <= 0; step++) {
+            reset(before);
+            left.set(step);
+            hook = (operation, key) -> {
+                if (!operation.equals("delete") && left.decrementAndGet() == 0) {
+                    points.pin("p", point);
+                    points.unpin("z");
+                    store.objects.keySet().removeIf(path -> path.startsWith("b/points/"));
+                }
+            };
+            collect();
+            hook = NO_HOOK;
+            assertReadable(List.of(point.key()));
+        }
+    }
+
+    @Test
+    void aDamagedPinOfALaterClusterProtectsItsObjectsAndIsReported() throws IOException {
+        PointKey key = pointOfSecondCluster();
+        points.pin("p", points.read(key));
+        store.objects.keySet().removeIf(path -> path.startsWith("b/points/"));
+        String path = points.pins().get(0).path();
+        store.objects.get(path)[9] ^= 1;
+
+        assertThatThrownBy(this::collect).isInstanceOfSatisfying(BucketException.class, e -> assertThat(e.key())
+                .isEqualTo(path));
+        store.objects.get(path)[9] ^= 1;
+        assertReadable(List.of(key));
+    }
+
+    @Test
+    void anUnrelatedClusterThatHasLostObjectsHoldsUpNothing() throws IOException {
+        StoredHistory unrelated = new StoredHistory(store, "b");
+        unrelated.round = 10_000;
+        points.pin("p", points.read(unrelated.run(30, true)));
+        store.objects.keySet().removeIf(key -> key.startsWith("b/data/"));
+        history.run(200, true);
+        collect();
+
+        assertThat(store.objects.keySet())
+                .filteredOn(key -> key.startsWith("a/"))
+                .hasSizeLessThan(70);
     }
 
     @Test

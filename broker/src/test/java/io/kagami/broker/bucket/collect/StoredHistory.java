@@ -5,6 +5,7 @@ import io.kagami.broker.bucket.format.ChunkSummary;
 import io.kagami.broker.bucket.format.ObjectBuilder;
 import io.kagami.broker.bucket.format.Point;
 import io.kagami.broker.bucket.format.PointKey;
+import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.metadata.core.BucketHead;
@@ -32,14 +33,35 @@ public final class StoredHistory {
 
     public long timeMs = 1_700_000_000_000L;
     public BucketHead head = BucketHead.NONE;
+    public ClusterState state = ClusterState.EMPTY;
+    /** Of the records that it stores. */
+    public long timestampMs = 1;
+
     long round = 1;
     private final ObjectStore store;
     private final String prefix;
-    private final ByteBuffer metadata = ByteBuffer.wrap(ClusterSnapshot.encode(ClusterState.EMPTY));
 
     public StoredHistory(ObjectStore store, String prefix) {
         this.store = store;
         this.prefix = prefix;
+    }
+
+    /** The cluster that a recovery makes of this one's point. It inherits all chunks under its pin, and has no point yet. */
+    public StoredHistory recover(PointKey key, String heirPrefix) throws BucketException {
+        Points points = new Points(store);
+        Point point = points.read(key);
+        points.pin(Points.inheritedPinName(heirPrefix), point);
+        StoredHistory heir = new StoredHistory(store, heirPrefix);
+        heir.state = state;
+        heir.round = round + 10_000;
+        heir.head = point.head(PARTITION).chunksBelow(point.head(PARTITION).chunkedEnd());
+        heir.offload();
+        return heir;
+    }
+
+    /** Makes the chunks the only copy, until the head changes again. */
+    public void offload() {
+        head = head.withOffloadedEnd(head.chunkedEnd());
     }
 
     private ObjectBuilder batches(long from, long to, Optional<ObjectRef> previous) {
@@ -49,7 +71,7 @@ public final class StoredHistory {
                     PARTITION,
                     offset,
                     offset + 1,
-                    MemoryRecords.withRecords(offset, Compression.NONE, new SimpleRecord(1, new byte[20]))
+                    MemoryRecords.withRecords(offset, Compression.NONE, new SimpleRecord(timestampMs, new byte[20]))
                             .buffer(),
                     previous);
         }
@@ -94,7 +116,7 @@ public final class StoredHistory {
                         round++,
                         Map.of(PARTITION, head),
                         Map.of(),
-                        metadata.duplicate(),
+                        ByteBuffer.wrap(ClusterSnapshot.encode(state)),
                         ByteBuffer.allocate(0),
                         Map.of())
                 .store(store, key.path());

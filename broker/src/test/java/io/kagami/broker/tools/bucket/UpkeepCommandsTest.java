@@ -3,6 +3,7 @@ package io.kagami.broker.tools.bucket;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.bucket.collect.StoredHistory;
+import io.kagami.broker.bucket.format.Heartbeats;
 import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.store.BucketException;
@@ -10,7 +11,10 @@ import io.kagami.broker.bucket.store.MemoryStore;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.BucketState;
+import io.kagami.broker.metadata.core.ClusterRecord;
+import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.TopicRecord;
 import io.kagami.broker.metadata.core.Truncation;
 import io.kagami.protocol.JsonText;
 import java.io.ByteArrayOutputStream;
@@ -24,7 +28,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The subcommands list, verify, pin and delete. */
 class UpkeepCommandsTest {
@@ -185,6 +192,177 @@ class UpkeepCommandsTest {
         assertThat(((Map<?, ?>) JsonText.read(run(0, "delete a.1 --yes --json"))).get("points"))
                 .isEqualTo(30L);
         assertThat(store.objects.keySet()).isEqualTo(foreign);
+    }
+
+    /** All clusters fall silent. */
+    private void passTime() {
+        storeMs += 200_000;
+    }
+
+    private void assertRefused(String command) {
+        Set<String> before = Set.copyOf(store.objects.keySet());
+        run(1, command);
+        assertThat(store.objects.keySet()).isEqualTo(before);
+    }
+
+    private PointKey offloadedPoint(long endOffset) throws IOException {
+        history.chunk(history.head.endOffset(), endOffset);
+        history.offload();
+        return history.point(true);
+    }
+
+    /** The cluster copies its inherited chunks, and its earlier points and its pin end. Returns the key of the copy. */
+    private String copyInherited(StoredHistory heir, String prefix) throws IOException {
+        store.objects.keySet().removeIf(key -> key.startsWith(PointKey.directory(prefix)));
+        new Points(store).unpin(Points.inheritedPinName(prefix));
+        String chunk = heir.chunk(0, heir.head.endOffset());
+        heir.point(true);
+        return chunk;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aBackupStaysWhileALaterClusterReferencesIt(boolean pinned) throws IOException {
+        StoredHistory second = history.recover(offloadedPoint(10), "b.1");
+        PointKey early = second.point(true);
+        if (pinned) {
+            second.recover(early, "c.1");
+            store.objects.remove(early.path());
+        }
+        passTime();
+        assertRefused("pin used-by-b.1 --off");
+        run(0, "pin used-by-b.1 --off --accept-loss");
+
+        assertRefused("delete a.1 --yes --accept-loss");
+        run(0, "verify --at " + early.path());
+    }
+
+    @Test
+    void aChainOfLostClustersIsDeletedWithoutAcceptingALoss() throws IOException {
+        StoredHistory second = history.recover(offloadedPoint(10), "b.1");
+        PointKey early = second.point(true);
+        second.recover(early, "frozen.1");
+        new Heartbeats(store).send("frozen.1");
+        StoredHistory third = second.recover(early, "c.1");
+        passTime();
+        third.point(true);
+        List.of("b.1", "a.1", "c.1").forEach(prefix -> assertRefused("delete " + prefix + " --yes"));
+        copyInherited(third, "c.1");
+        passTime();
+        assertRefused("delete frozen.1 --yes");
+        third.point(true);
+
+        List.of("frozen.1", "b.1", "a.1").forEach(prefix -> run(0, "delete " + prefix + " --yes"));
+        assertThat(store.objects.keySet()).allMatch(key -> key.startsWith("c.1/"));
+        run(0, "verify");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"shorter", "diverged", "missing", "silent"})
+    void onlyAWholeCopyOfARunningClusterReplacesOffloadedRecords(String fault) throws IOException {
+        StoredHistory heir = history.recover(offloadedPoint(5), "b.1");
+        offloadedPoint(10);
+        passTime();
+        String chunk = copyInherited(heir, "b.1");
+        heir.timestampMs += fault.equals("diverged") ? 1 : 0;
+        heir.chunk(5, fault.equals("shorter") ? 9 : 12);
+        heir.point(true);
+        if (fault.equals("missing")) {
+            store.objects.remove(chunk);
+        } else if (fault.equals("silent")) {
+            passTime();
+        }
+        assertRefused("delete a.1 --yes");
+
+        heir.timestampMs = history.timestampMs;
+        heir.chunk(0, 12);
+        heir.point(true);
+        run(0, "delete a.1 --yes");
+    }
+
+    private static ClusterState stateOf(String clusterId) {
+        return ClusterState.EMPTY
+                .apply(1, new ClusterRecord.ClusterIdSet(clusterId))
+                .state()
+                .apply(
+                        2,
+                        new TopicRecord.TopicCreated(
+                                "orders",
+                                StoredHistory.PARTITION.topicId(),
+                                List.of(0),
+                                Map.of(),
+                                null,
+                                Uuid.ZERO_UUID))
+                .state();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {5, 20})
+    void theRetentionOfAnIndependentMirrorProvesNothing(int startOffset) throws IOException {
+        history.state = stateOf("a");
+        offloadedPoint(10);
+        passTime();
+        StoredHistory other = new StoredHistory(store, "b.1");
+        other.state = stateOf("b");
+        other.chunk(0, 30);
+        other.head = other.head.from(startOffset);
+        other.point(true);
+        assertRefused("delete a.1 --yes");
+
+        other.state = history.state;
+        other.point(true);
+        run(0, "delete a.1 --yes");
+    }
+
+    @Test
+    void thePinOfAFrozenClusterEndsWhenItIsSilentAndARunningOneHasItsRecords() throws IOException {
+        history.chunk(0, 10);
+        history.recover(history.point(true), "b.1");
+        String unpin = "pin used-by-b.1 --off";
+        assertRefused(unpin);
+        new Heartbeats(store).send("b.1");
+        assertRefused(unpin);
+        assertRefused("delete b.1 --yes --accept-loss");
+        passTime();
+        assertRefused(unpin);
+        history.point(true);
+
+        assertThat(((Map<?, ?>) JsonText.read(run(0, unpin + " --json"))).get("cluster"))
+                .isEqualTo("b.1");
+        assertThat(store.objects.keySet()).allMatch(key -> key.startsWith("a.1/"));
+    }
+
+    @Test
+    void aPinBelongsToOneCluster() throws IOException {
+        Points points = new Points(store);
+        history.run(2, true);
+        PointKey other = new StoredHistory(store, "a.12").run(2, true);
+        run(0, "pin nightly --cluster a.1");
+        assertRefused("pin nightly --cluster a.12");
+        points.pin("nightly", points.read(other));
+
+        assertRefused("verify --at nightly");
+        assertRefused("pin nightly --off");
+        assertRefused("pin nightly --off --cluster a");
+        run(0, "pin nightly --off --cluster a.1");
+        assertThat(points.pins()).map(Points.Pin::point).containsExactly(other);
+    }
+
+    @Test
+    void aCloneStoresItsOwnPinOfHandedOverRecords() throws IOException {
+        Points points = new Points(store);
+        Map<PartitionId, BucketHead> heads = points.read(offloadedPoint(5)).heads();
+        String name = Points.keptPinName("handover");
+        for (String prefix : List.of("a.1", "a.2")) {
+            points.pinHeads(
+                    name, BucketState.inheriting(new BucketState.Target("", prefix, 0, List.of()), Map.of(), 9), heads);
+        }
+        assertRefused("pin " + name + " --off --accept-loss");
+        run(0, "pin " + name + " --off --accept-loss --cluster a.1");
+
+        assertThat(points.pinned(name).heads()).isEqualTo(heads);
+        passTime();
+        assertRefused("delete a.1 --yes --accept-loss");
     }
 
     @Test

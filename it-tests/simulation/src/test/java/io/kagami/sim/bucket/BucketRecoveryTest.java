@@ -285,7 +285,7 @@ class BucketRecoveryTest {
                 }
                 copy.start();
                 assertThat(count(copy, "debits")).isEqualTo(11);
-                assertThat(bucket.keys()).filteredOn(SimBucket::isPin).hasSize(lazy ? crashes + 1 : 0);
+                assertThat(bucket.pins()).hasSize(lazy ? crashes + 1 : 0);
                 copy.node.kill();
             }
             assertThat(crashes).isGreaterThan(4);

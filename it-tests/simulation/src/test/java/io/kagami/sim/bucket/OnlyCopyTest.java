@@ -137,6 +137,23 @@ class OnlyCopyTest {
     }
 
     @Test
+    void aFrozenClusterIsDiscardedOnlyAfterItHasStopped() {
+        OffloadWorld.simulate(1, tiered -> {
+            Recovered copy = new Recovered(tiered.world, "copy", tiered.settings).open(tiered.bucket.awaitPoint());
+            String prefix = copy.prefix();
+            tiered.world.sleep(3_000);
+            tiered.bucket.age(prefix);
+            tiered.world.sleep(3_000);
+            assertThat(copy.run("delete", prefix, "--yes").exitCode()).isEqualTo(1);
+            copy.node.kill();
+            tiered.world.sleep(100);
+            tiered.bucket.age(prefix);
+            assertThat(copy.run("delete", prefix, "--yes").exitCode()).isZero();
+            assertThat(tiered.bucket.keys()).noneMatch(SimBucket::isPin);
+        });
+    }
+
+    @Test
     void anEmptiedBucketIsFilledFromTheSourceOnceThatIsConfirmed() {
         OffloadWorld.simulate(3, tiered -> {
             PointKey point = tiered.bucket.awaitPoint();

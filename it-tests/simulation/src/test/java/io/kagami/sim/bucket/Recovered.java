@@ -72,6 +72,11 @@ public final class Recovered {
         return result;
     }
 
+    /** Empty while it is frozen and needs nothing in the bucket. The node must be ready. */
+    String prefix() {
+        return node.cluster().image().bucket().prefix();
+    }
+
     public void start() {
         node.start();
         world.await(Faults.RECOVERY_MS, node::ready, () -> "The recovered node does not start");

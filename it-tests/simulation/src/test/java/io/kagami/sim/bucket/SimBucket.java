@@ -1,6 +1,8 @@
 package io.kagami.sim.bucket;
 
 import io.kagami.broker.bucket.format.PointKey;
+import io.kagami.broker.bucket.format.Points;
+import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.sim.fault.Faults;
 import io.kagami.sim.world.Invariant;
@@ -16,6 +18,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -118,6 +121,24 @@ public final class SimBucket {
         return objects.keySet().stream()
                 .flatMap(key -> PointKey.parse(key).stream())
                 .toList();
+    }
+
+    List<Points.Pin> pins() {
+        try {
+            return new Points(view()).pins();
+        } catch (BucketException e) {
+            throw new Violation(Invariant.BUCKET_OBJECTS, "The pins cannot be listed", e);
+        }
+    }
+
+    /** Makes all that the cluster has written an hour older, which is cheaper than simulating its silence. */
+    void age(String prefix) {
+        for (Map<String, Stored> map : List.of(objects, written)) {
+            map.replaceAll(
+                    (key, object) -> key.startsWith(prefix + "/") || key.contains(Points.inheritedPinName(prefix))
+                            ? new Stored(object.bytes, object.modifiedMs - TimeUnit.HOURS.toMillis(1))
+                            : object);
+        }
     }
 
     /** Waits for a complete point of the world's cluster whose round begins after this call. */

@@ -1,0 +1,118 @@
+package io.kagami.broker.bucket.collect;
+
+import io.kagami.broker.bucket.format.BucketReader;
+import io.kagami.broker.bucket.format.Point;
+import io.kagami.broker.bucket.format.PointState;
+import io.kagami.broker.bucket.store.BucketException;
+import io.kagami.broker.bucket.store.ObjectStore;
+import io.kagami.broker.metadata.core.BucketHead;
+import io.kagami.broker.metadata.core.ChunkRef;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.TopicImage;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Tells which offloaded records of a point another point has too. Equal topic IDs and offsets prove nothing, because a cluster that was recovered
+ * from an earlier point uses the later offsets again. It does so in higher leader epochs, so two logs that share a batch share all before it.
+ */
+public final class OtherCopy {
+    private final ObjectStore store;
+    private final BucketReader reader;
+    private final Point other;
+    private final ClusterImage otherImage;
+    /** Empty for a pin that has only heads. */
+    private final Optional<ClusterImage> image;
+
+    public OtherCopy(ObjectStore store, Point point, Point other) {
+        this.store = store;
+        this.reader = new BucketReader(store);
+        this.other = other;
+        this.otherImage = PointState.withoutSecrets(other);
+        this.image = PointState.imageOf(point);
+    }
+
+    /** The partitions whose offloaded part the other point has, in objects that exist. */
+    public Set<PartitionId> covered(Map<PartitionId, BucketHead> heads) throws BucketException {
+        Map<PartitionId, BucketHead> copies = new HashMap<>();
+        for (Map.Entry<PartitionId, BucketHead> head : heads.entrySet()) {
+            BucketHead copy = other.heads().get(head.getKey());
+            if (copy != null && covers(head.getKey(), copy, head.getValue())) {
+                copies.put(head.getKey(), copy);
+            }
+        }
+        if (!copies.isEmpty()) {
+            ObjectCheck.findMissing(
+                    store,
+                    other.key().prefix(),
+                    Map.copyOf(copies),
+                    fault -> copies.remove(fault.use().partition()));
+        }
+        return copies.keySet();
+    }
+
+    private boolean covers(PartitionId id, BucketHead copy, BucketHead head) throws BucketException {
+        long end = head.offloadedEnd();
+        boolean cleaned = copy.facts().compactedTo() > head.facts().compactedTo();
+        if ((copy.startOffset() > head.startOffset() || cleaned) && !sharesHistory(id)) {
+            return false;
+        }
+        if (copy.startOffset() >= end) {
+            return true;
+        }
+        if (copy.endOffset() < end
+                || copy.facts()
+                        .lost()
+                        .minus(head.facts().lost())
+                        .within(head.startOffset(), end)
+                        .any()) {
+            return false;
+        }
+        if (cleaned && copy.facts().compactedTo() >= end) {
+            return true;
+        }
+        Optional<List<ByteBuffer>> last = batchAt(id, head, end - 1);
+        return last.isPresent() && last.equals(batchAt(id, copy, end - 1));
+    }
+
+    /**
+     * What the other cluster's retention and compaction have removed is no loss, provided that it once had the same log. An independent mirror of
+     * the same source has the same topic IDs, but may never have had the older records.
+     */
+    private boolean sharesHistory(PartitionId id) {
+        return image.filter(own -> own.clusterId().equals(otherImage.clusterId())
+                        || own.incidents().recoveryIndex() > 0
+                        || otherImage.incidents().recoveryIndex() > 0)
+                .flatMap(own -> own.topic(id.topicId()))
+                .map(TopicImage::incarnation)
+                .filter(created -> otherImage
+                        .topic(id.topicId())
+                        .filter(topic -> topic.incarnation() == created)
+                        .isPresent())
+                .isPresent();
+    }
+
+    /** The batch with that last offset, if the log has one. The result is empty if an object is lost. */
+    private Optional<List<ByteBuffer>> batchAt(PartitionId id, BucketHead head, long offset) throws BucketException {
+        BucketReader.Layout layout = reader.layout(id, head, offset, offset + 1);
+        List<ByteBuffer> batches = new ArrayList<>();
+        try {
+            for (ChunkRef run : layout.runs()) {
+                for (BucketReader.Piece piece : reader.pieces(id, run)) {
+                    batches.add(reader.read(piece));
+                }
+            }
+        } catch (BucketException e) {
+            e.requireLoss();
+            return Optional.empty();
+        }
+        batches.removeIf(batch -> !batch.hasRemaining());
+        return layout.losses().isEmpty() ? Optional.of(batches) : Optional.empty();
+    }
+}

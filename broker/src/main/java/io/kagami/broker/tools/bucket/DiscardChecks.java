@@ -1,0 +1,188 @@
+package io.kagami.broker.tools.bucket;
+
+import io.kagami.broker.bucket.collect.OtherCopy;
+import io.kagami.broker.bucket.format.Heartbeats;
+import io.kagami.broker.bucket.format.Point;
+import io.kagami.broker.bucket.format.PointKey;
+import io.kagami.broker.bucket.format.PointState;
+import io.kagami.broker.bucket.format.Points;
+import io.kagami.broker.bucket.store.BucketException;
+import io.kagami.broker.metadata.core.BucketHead;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.mirror.Texts;
+import io.kagami.protocol.Printable;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+
+/**
+ * Proves that a cluster's backup or {@linkplain Points#inheritedPinName pin} can be removed. A cluster that has stopped writing may only be down
+ * for now, so the records that it has only in the bucket must also be in the backup of a cluster that is still writing. Nobody can delete that
+ * backup meanwhile.
+ */
+final class DiscardChecks {
+    private static final int QUIET_INTERVALS = 4;
+    private static final long QUIET_MS_MIN = 60_000;
+
+    private final BucketSession session;
+    private final String cluster;
+    private final List<PointKey> points;
+    private final List<Points.Pin> inherited;
+    private final OptionalLong writtenMs;
+    private final long nowMs;
+
+    /**
+     * @param points the cluster's
+     * @param objectTimes when its objects were written
+     */
+    DiscardChecks(BucketSession session, String cluster, List<PointKey> points, LongSummaryStatistics objectTimes)
+            throws BucketException {
+        this.session = session;
+        this.cluster = cluster;
+        this.points = points;
+        this.inherited = session.points().pinsNamed(Points.inheritedPinName(cluster));
+        Heartbeats heartbeats = new Heartbeats(session.store());
+        this.nowMs = heartbeats.nowMs(cluster);
+        OptionalLong heartbeatMs = heartbeats.lastMs(cluster);
+        this.writtenMs = objectTimes.getCount() == 0
+                ? heartbeatMs
+                : OptionalLong.of(Math.max(objectTimes.getMax(), heartbeatMs.orElse(0)));
+    }
+
+    void requireQuiet() throws BucketException {
+        // A cluster without points most likely has the interval of the one that it was recovered from.
+        long quietMs = quietMs(
+                points.isEmpty() && !inherited.isEmpty()
+                        ? session.points().list(inherited.get(0).point().prefix())
+                        : points);
+        if (writtenMs.isPresent() && nowMs - writtenMs.getAsLong() < quietMs) {
+            throw new CommandRefused("The cluster " + Printable.of(cluster) + " is still writing: its last object is "
+                    + Times.duration(Math.max(0, nowMs - writtenMs.getAsLong()))
+                    + " old. If you want to discard it, stop it, and try again when it has written nothing for "
+                    + Times.duration(quietMs) + ".");
+        }
+    }
+
+    private long quietMs(List<PointKey> history) {
+        return Math.max(
+                QUIET_MS_MIN,
+                QUIET_INTERVALS * Report.intervalMs(history, session.config().intervalMs()));
+    }
+
+    /** This is the only check that {@code --accept-loss} skips. */
+    void requireOtherCopy() throws BucketException {
+        if (writtenMs.isEmpty()) {
+            throw refusal("The bucket does not show whether the cluster " + Printable.of(cluster)
+                    + " is running, because it has never written to it.");
+        }
+        if (!points.isEmpty()) {
+            Point newest = require(points.get(points.size() - 1));
+            requireCopies(newest, newest.heads(), writers());
+            return;
+        }
+        for (Points.Pin pin : inherited) {
+            List<List<PointKey>> writers = writers();
+            if (writers.stream().noneMatch(history -> history.contains(pin.point()))) {
+                // The recovery may have left any chunk of the point in the bucket.
+                Point pinned = require(pin.point());
+                Map<PartitionId, BucketHead> heads = new TreeMap<>(pinned.heads());
+                heads.replaceAll((id, head) -> head.withOffloadedEnd(head.chunkedEnd()));
+                requireCopies(pinned, heads, writers);
+            }
+        }
+    }
+
+    /** Empty, with a warning, if the point is lost or a later release has stored it. */
+    private Optional<Point> read(PointKey key) throws BucketException {
+        String reason;
+        try {
+            Point point = session.points().read(key);
+            PointState.imageOf(point);
+            return Optional.of(point);
+        } catch (IllegalStateException e) {
+            reason = Texts.reason(e);
+        } catch (BucketException e) {
+            reason = (e.kind() == BucketException.Kind.UNSUPPORTED ? e : e.requireLoss()).getMessage();
+        }
+        session.err().println("Warning: " + Printable.of(key.path()) + " is unreadable: " + Printable.text(reason));
+        return Optional.empty();
+    }
+
+    private Point require(PointKey key) throws BucketException {
+        return read(key)
+                .orElseThrow(() -> refusal("The cluster " + Printable.of(cluster)
+                        + " may have records only in the bucket, because its point is unreadable."));
+    }
+
+    private void requireCopies(Point point, Map<PartitionId, BucketHead> heads, List<List<PointKey>> writers)
+            throws BucketException {
+        Map<PartitionId, BucketHead> uncopied = new TreeMap<>(heads);
+        uncopied.values().removeIf(head -> !head.isOffloaded());
+        Optional<ClusterImage> image = PointState.imageOf(point);
+        uncopied.keySet().removeIf(id -> OwnTopics.contains(topicOf(image, id)));
+        for (List<PointKey> history : writers) {
+            Optional<Point> newest = uncopied.isEmpty() ? Optional.empty() : read(history.get(history.size() - 1));
+            if (newest.isPresent()) {
+                uncopied.keySet().removeAll(new OtherCopy(session.store(), point, newest.get()).covered(uncopied));
+            }
+        }
+        if (!uncopied.isEmpty()) {
+            throw refusal("The cluster " + Printable.of(cluster) + " has records of " + topics(image, uncopied.keySet())
+                    + " only in the bucket, and no running cluster's backup has them all. After a recovery, wait until"
+                    + " the new cluster has taken over and stored a point.");
+        }
+    }
+
+    boolean hasOtherWriter() throws BucketException {
+        return !writers().isEmpty();
+    }
+
+    /** The points of each other cluster that is still storing them. */
+    private List<List<PointKey>> writers() throws BucketException {
+        List<List<PointKey>> writers = new ArrayList<>();
+        for (String prefix : session.points().directories()) {
+            List<PointKey> history = new ArrayList<>();
+            LongSummaryStatistics times = new LongSummaryStatistics();
+            session.store().list(PointKey.directory(prefix), "", entry -> {
+                PointKey.parse(entry.key()).ifPresent(key -> {
+                    history.add(key);
+                    times.accept(entry.modifiedMs());
+                });
+                return true;
+            });
+            if (!prefix.equals(cluster) && !history.isEmpty() && nowMs - times.getMax() < quietMs(history)) {
+                writers.add(history);
+            }
+        }
+        return writers;
+    }
+
+    private static String topics(Optional<ClusterImage> image, Collection<PartitionId> partitions) {
+        return Texts.named(
+                partitions.stream()
+                        .map(id -> topicOf(image, id))
+                        .distinct()
+                        .sorted()
+                        .toList(),
+                Printable::of);
+    }
+
+    private static String topicOf(Optional<ClusterImage> image, PartitionId id) {
+        return image.flatMap(known -> known.topic(id.topicId()))
+                .map(TopicImage::name)
+                .orElseGet(id.topicId()::toString);
+    }
+
+    private static CommandRefused refusal(String cause) {
+        return new CommandRefused(
+                cause + " Add --accept-loss only if that cluster will never run again, and nobody needs its records.");
+    }
+}
