@@ -2,21 +2,17 @@ package io.kagami.sim.bucket;
 
 import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.store.BucketException;
-import io.kagami.broker.metadata.core.ClusterImage;
-import io.kagami.broker.metadata.core.Freeze;
 import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.status.FindingKind;
-import io.kagami.protocol.status.FrozenMark;
 import io.kagami.sim.bucket.PointAudit.Opened;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.cut.CutAudit;
 import io.kagami.sim.fault.Faults;
 import io.kagami.sim.fault.Scrubs;
 import io.kagami.sim.mirror.MirrorWorld;
-import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.runtime.Probe;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Machine;
@@ -26,26 +22,17 @@ import io.kagami.sim.world.World;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
-import java.util.stream.Stream;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /** The bucket's part of a swarm: its faults, an operator who pins and recovers points beside the running cluster, and their checks. */
 public final class Backups {
     private static final int FAULT_MS_MAX = BucketFaults.FAULT_MS_MAX;
     private static final int CLOCK_OFFSET_MS_MAX = 1_800_000;
-    private static final int DISK_CHANGES_MAX = 150;
-
-    /** Mirroring, the syncs, retention and compaction would all have run by then. */
-    private static final long FROZEN_MS = 2_500;
 
     /** The check accepts a minute and two intervals. */
     private static final long CHECKED_AGE_MS = 62_000;
@@ -59,6 +46,7 @@ public final class Backups {
     private final RandomGenerator random;
     private final PointAudit audit;
     private final Timeline original;
+    private final Recoveries recoveries;
     private final MachineProcess pinner;
     private final Points pins;
     private final BucketFaults faults;
@@ -91,6 +79,7 @@ public final class Backups {
         this.faults = new BucketFaults(bucket);
         this.audit = new PointAudit(bucket, mix, wrongClocks, facts);
         this.original = new Timeline(world, world.nodes());
+        this.recoveries = new Recoveries(mirror, bucket, mix, audit, cuts, facts);
         this.pinner = world.newMachine("pinner").newProcess("pinner");
         this.pins = new Points(new SimStore(bucket, pinner.machine()));
     }
@@ -256,102 +245,13 @@ public final class Backups {
         return check.errorCode() == 0 && errors.stream().noneMatch(finding -> finding.is(FindingKind.BACKUP));
     }
 
-    /**
-     * Recovers a retained or pinned point into another cluster, which fails over or takes over. Does not wait.
-     */
+    /** Begins the {@link Recoveries} with a retained or pinned point. Does not wait. */
     public void startDrill() {
         List<Opened> points = audit.points(original);
         if (!points.isEmpty()) {
             Opened point = random.nextBoolean() ? pick(points) : points.get(cuts == null ? 0 : points.size() - 1);
-            spawn(() -> drill(point));
+            spawn(() -> recoveries.drill(point));
         }
-    }
-
-    private void drill(Opened point) {
-        Map<String, String> settings = new TreeMap<>(mix.serverSettings());
-        settings.put("mirror.metadata.refresh.interval.ms", "2000");
-        Recovered cluster = new Recovered(world, "drill" + ++names, settings);
-        Machine machine = cluster.node.machine();
-        boolean takesOver = random.nextInt(cuts == null ? 3 : 8) == 0;
-        boolean atOnce = takesOver && random.nextBoolean();
-        audit.frozen.add(machine);
-        if (!recover(cluster, point, atOnce)) {
-            return;
-        }
-        Drill drill = new Drill(mirror, point, cluster, facts);
-        if (!atOnce) {
-            cluster.start();
-            drill.readBack(Invariant.BUCKET_POINT);
-            world.sleep(FROZEN_MS);
-            drill.readBack(Invariant.FROZEN);
-            facts.accept(BucketFact.FROZEN_CLUSTER);
-            if (cluster.node.partitions().replicas().stream()
-                    .anyMatch(replica -> !replica.view().evicted().isEmpty())) {
-                facts.accept(BucketFact.LAZY_RECOVERY);
-            }
-        }
-        if (takesOver) {
-            takeOver(cluster);
-        } else {
-            drill.failOver(cuts);
-        }
-        cluster.node.kill();
-    }
-
-    /** Only damage, which takes a download to find, and expiry excuse a failure. The machine may lose power during the command, and does so after it. */
-    private boolean recover(Recovered cluster, Opened point, boolean takesOver) {
-        Machine machine = cluster.node.machine();
-        String[] options = Stream.of(
-                        takesOver ? "--take-over" : null,
-                        mix.damages() ? "--download" : null,
-                        point.key().complete() ? null : "--accept-loss")
-                .filter(Objects::nonNull)
-                .toArray(String[]::new);
-        boolean pinned = !bucket.points().contains(point.key());
-        machine.crashAt(random.nextInt(DISK_CHANGES_MAX), random.nextInt(4) == 0 ? machine::losePower : null);
-        Operator.CliResult first = cluster.recover(point.key(), options);
-        machine.crashAt(0, null);
-        Operator.CliResult result = first.exitCode() < 0 ? cluster.recover(point.key(), options) : first;
-        machine.losePower();
-        if (result.exitCode() != 0) {
-            Violation.require(
-                    !audit.isIntact(point) || !audit.isRetained(point.key()),
-                    Invariant.BUCKET_POINT,
-                    () -> point + " does not open: " + result);
-            return false;
-        }
-        if (first.exitCode() < 0) {
-            facts.accept(BucketFact.REPEATED_RECOVERY);
-        }
-        if (pinned) {
-            facts.accept(BucketFact.PINNED_RECOVERY);
-        }
-        return point.key().complete() || audit.isIntact(point);
-    }
-
-    /** The original keeps running, as one that was only cut off would. Both then collect. */
-    private void takeOver(Recovered cluster) {
-        Timeline heir = new Timeline(world, List.of(cluster.node));
-        audit.clusters.add(heir);
-        audit.frozen.remove(cluster.node.machine());
-        cluster.start();
-        cluster.node
-                .process()
-                .spawn("audit", () -> cluster.node.cluster().listen((before, after) -> heir.onImage(after)));
-        if (Freeze.isFrozen(cluster.node.cluster().image())) {
-            cluster.applications.alterConfig(
-                    ConfigResource.Type.BROKER, ClusterImage.ALL_BROKERS, FrozenMark.KEY, null);
-        }
-        world.await(
-                Faults.RECOVERY_MS,
-                () -> audit.newestComplete(heir).isPresent(),
-                () -> cluster.node.machine() + " stores no complete point");
-        world.sleep(2L * mix.historyMs());
-        String pin =
-                Points.inheritedPinName(cluster.node.cluster().image().bucket().prefix());
-        await(() -> bucket.keys().stream().noneMatch(key -> key.contains(pin)), () -> "Nothing releases " + pin);
-        heir.sample();
-        facts.accept(BucketFact.TAKE_OVER);
     }
 
     /** The cluster must be healthy. Its backup must then become complete and intact, and lose its garbage. */

@@ -25,5 +25,9 @@ public enum BucketFact {
     CUT,
     /** A second cluster has stored a point beside the first. */
     TAKE_OVER,
+    /** A cluster was recovered from a point that references the objects of an earlier cluster. */
+    INHERITED_TWICE,
+    /** The lost clusters of a chain of recoveries were deleted without accepting a loss. */
+    CLEANED_UP,
     PASSED_CHECK
 }

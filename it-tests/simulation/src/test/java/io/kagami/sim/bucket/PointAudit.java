@@ -41,6 +41,9 @@ final class PointAudit {
     final Set<Machine> frozen = new HashSet<>();
     final List<Timeline> clusters = new ArrayList<>();
 
+    /** For each machine of a {@link CleanUp}, the prefixes that it may delete. */
+    final Map<Machine, List<String>> deletable = new HashMap<>();
+
     private final SimBucket bucket;
     private final BucketMix mix;
     private final boolean wrongClocks;
@@ -157,11 +160,21 @@ final class PointAudit {
             return;
         }
         Violation.require(!frozen.contains(call.machine()), Invariant.FROZEN, call::toString);
+        String prefix = call.key().split("/", 2)[0];
+        if (deletable.containsKey(call.machine())) {
+            Violation.require(
+                    !put && deletable.get(call.machine()).contains(prefix),
+                    Invariant.BUCKET_OBJECTS,
+                    () -> call + " changes the backup of a running cluster");
+            retained.remove(call.key());
+            requireUnused(call);
+            return;
+        }
         Timeline cluster = clusters.stream()
                 .filter(each -> each.has(call.machine()))
                 .findAny()
                 .orElseThrow();
-        Timeline owner = owners.computeIfAbsent(call.key().split("/", 2)[0], prefix -> cluster);
+        Timeline owner = owners.computeIfAbsent(prefix, any -> cluster);
         Violation.require(owner == cluster, Invariant.BUCKET_OBJECTS, () -> call + " changes another cluster's object");
         if (put) {
             damaged.remove(call.key());
@@ -169,11 +182,15 @@ final class PointAudit {
         } else if (retained.containsKey(call.key())) {
             onExpiry(retained.remove(call.key()));
         } else {
-            Optional<Opened> user = userOf(call.key());
-            Violation.require(
-                    user.isEmpty(), Invariant.BUCKET_OBJECTS, () -> call + " takes an object of " + user.orElseThrow());
+            requireUnused(call);
             facts.accept(BucketFact.COLLECTED_OBJECT);
         }
+    }
+
+    private void requireUnused(SimBucket.Call deletion) {
+        Optional<Opened> user = userOf(deletion.key());
+        Violation.require(
+                user.isEmpty(), Invariant.BUCKET_OBJECTS, () -> deletion + " takes an object of " + user.orElseThrow());
     }
 
     /** A clock that jumps ahead can add an interval to a point's age. */
