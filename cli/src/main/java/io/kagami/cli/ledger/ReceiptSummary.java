@@ -13,6 +13,7 @@ import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Ledger;
 import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -159,8 +160,11 @@ public final class ReceiptSummary {
         return answer;
     }
 
-    /** Adds all but the loss. */
+    /** Adds all but the loss of the stopped topics. */
     public void addDetails(Answer answer) {
+        if (notes.stream().anyMatch(note -> note.kind().equals(StatusCode.SOURCE_TOPIC_NOT_MIRRORED.name()))) {
+            answer.fact("Also lost", "all records of the selected topics that were not mirrored");
+        }
         CutFacts.addTruncated(answer, truncations);
         if (!cuts.isEmpty()) {
             CutFacts.addReached(

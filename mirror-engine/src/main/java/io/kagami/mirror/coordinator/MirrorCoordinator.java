@@ -131,7 +131,8 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.cuts = new ConsistentCuts(mirror, source, leaders, syncs, this::hasReceipt, discovery::run);
         this.cutWatch = new CutWatch(mirror, cuts);
         this.assessor = new Assessor(mirror, source, leaders, syncs, lags, cuts);
-        this.receipts = new Receipts(mirror, source, leaders, syncs, lags, assessor, this::onReceipt);
+        this.receipts = new Receipts(
+                mirror, source, leaders, syncs, lags, assessor, discovery.missingTopics(), this::onReceipt);
         Tails tails = new Tails(mirror, source, peers, receipts);
         this.tailWatch = new TailWatch(mirror, source, tails);
         this.tailSalvage = new TailSalvage(mirror, source, tails);

@@ -53,7 +53,9 @@ public enum Feature {
     /** The source confirms a repeated commit of transaction version 1. */
     COMMIT_CHECK(8),
     /** A head can outrank a log that has lost records, which its leader then refills from the bucket. */
-    BUCKET_REFILL(8);
+    BUCKET_REFILL(8),
+    /** The names of the source topics that a mirror could not start are stored. */
+    MISSING_TOPICS(8);
 
     private final int metadataVersion;
 

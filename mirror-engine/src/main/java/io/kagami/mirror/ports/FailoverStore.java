@@ -21,7 +21,9 @@ public interface FailoverStore {
         COVERED(1),
         OFFSET_GAPS(2),
         /** A write requires format version 9. */
-        TAILS(3);
+        TAILS(3),
+        /** A write requires format version 10. */
+        MISSING_TOPICS(4);
 
         private final int code;
 

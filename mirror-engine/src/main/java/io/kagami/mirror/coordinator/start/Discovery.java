@@ -2,6 +2,7 @@ package io.kagami.mirror.coordinator.start;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.TopicOrigins;
 import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.core.TopicSelector;
@@ -53,6 +54,7 @@ public final class Discovery {
     private final ExcludedTopics exclusion;
 
     private final UnmirroredTopics unmirrored;
+    private final MissingTopics missingTopics;
     /** Topics that were absent or had lost partitions in the last refresh, and since when by the monotonic clock. */
     private final Map<String, Long> missing = new HashMap<>();
 
@@ -77,6 +79,11 @@ public final class Discovery {
         this.starter = starter;
         this.exclusion = new ExcludedTopics(mirror);
         this.unmirrored = new UnmirroredTopics(mirror.name());
+        this.missingTopics = new MissingTopics(mirror);
+    }
+
+    public MissingTopics missingTopics() {
+        return missingTopics;
     }
 
     /** Starts a round now, or soon after the running one. */
@@ -266,15 +273,17 @@ public final class Discovery {
             }
         }
         blocked.removeIf(mirror::hasPushed);
-        if (blocked.isEmpty()) {
-            unmirrored.occupied(blocked);
-        } else {
-            source.mirrors().refresh(() -> {
-                blocked.removeIf(source.mirrors()::isOwnCopy);
-                unmirrored.occupied(blocked);
-            });
-        }
         unmirrored.due(due);
+        Runnable report = () -> {
+            blocked.removeIf(source.mirrors()::isOwnCopy);
+            unmirrored.occupied(blocked);
+            updateMissingTopics();
+        };
+        if (blocked.isEmpty()) {
+            report.run();
+        } else {
+            source.mirrors().refresh(report);
+        }
         applyIfSameTopic(identified, growing, metadata);
         boolean firstTime = !missing.keySet().containsAll(stillMissing.keySet());
         missing.clear();
@@ -285,6 +294,20 @@ public final class Discovery {
             starter.startAll(fresh, metadata, Set.of(), this::onCreated);
         }
         return firstTime;
+    }
+
+    private void updateMissingTopics() {
+        if (closed) {
+            return;
+        }
+        TopicOrigins origins = new TopicOrigins(mirror.cluster(), source.pinned());
+        missingTopics.update(
+                unmirrored(TopicSelector.of(List.of(TopicSelector.ALL), List.of()), Set.of()).keySet().stream()
+                        .filter(name -> mirror.cluster()
+                                .topic(name)
+                                .filter(local -> origins.isCopyOf(local, source.topicId(name)))
+                                .isEmpty())
+                        .toList());
     }
 
     /** Where the copy has no source topic ID, a new ID or partition count may be that of a recreated topic. */
@@ -426,6 +449,7 @@ public final class Discovery {
                 unmirrored.failed(result.topic(), StatusCode.TOPIC_NOT_STARTED.of(result.errorMessage()));
             }
         }
+        updateMissingTopics();
     }
 
     /** Fails both sides if two clusters started to mirror a topic from each other concurrently. */

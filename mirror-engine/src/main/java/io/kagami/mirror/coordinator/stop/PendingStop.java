@@ -5,6 +5,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
+import io.kagami.mirror.coordinator.start.MissingTopics;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.StopRequest;
@@ -34,11 +35,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /** One stop command until its response: which topics it still covers, and its results so far. Used on the mirror's loop only. */
 final class PendingStop {
+    private static final long STORE_PATIENCE_MS = 2_000;
+
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final StopRequest request;
@@ -222,48 +224,32 @@ final class PendingStop {
 
     /** Warns of the source topics that the request covers and this mirror does not have, once for each reason. */
     void warnOfUnmirrored(Collection<String> sourceTopics) {
-        List<String> unstarted = new ArrayList<>();
-        List<String> occupied = new ArrayList<>();
-        List<String> excluded = new ArrayList<>();
-        for (String name : request.covered(sourceTopics)) {
-            Optional<LocalTopic> local = mirror.cluster().topic(name);
-            if (local.isEmpty()
-                    || !(mirror.name().equals(local.get().mirror())
-                            || isInAnotherMirror(local.get())
-                            || source.mirrors().isOwnCopy(name))) {
-                boolean isExcluded = mirror.config().exclude().excludedBy(name) != null;
-                (isExcluded ? excluded : local.isPresent() ? occupied : unstarted).add(name);
-            }
-        }
-        List<String> rules = excluded.stream()
-                .map(mirror.config().exclude()::excludedBy)
-                .distinct()
-                .toList();
-        warnOfUnmirrored(unstarted, "it was not started");
-        warnOfUnmirrored(occupied, "it already exists on the destination and is not in this mirror");
-        warnOfUnmirrored(excluded, "topics.exclude has " + Texts.some(rules));
+        new OmittedTopics(mirror, source)
+                .byReason(request.covered(sourceTopics))
+                .forEach(this::warnOfUnmirrored);
     }
 
     /** A response has room for few notices, so the topics that the notice only counts are named in warnings without a code. */
-    private void warnOfUnmirrored(List<String> names, String reason) {
-        if (names.isEmpty()) {
-            return;
-        }
-        List<String> others = names.subList(1, names.size());
-        operation.warn(StatusCode.SOURCE_TOPIC_NOT_MIRRORED
-                .of(names.get(0), reason)
-                .with("others", others.isEmpty() ? null : Texts.named(others, name -> name)));
-        others.stream()
-                .skip(Texts.NAMES_MAX)
+    private void warnOfUnmirrored(String reason, List<String> names) {
+        operation.warn(OmittedTopics.notice(reason, names));
+        names.stream()
+                .skip(1 + Texts.NAMES_MAX)
                 .forEach(name -> operation.warn(
-                        StatusCode.SOURCE_TOPIC_NOT_MIRRORED.of(name, reason).text()));
+                        OmittedTopics.notice(reason, List.of(name)).text()));
     }
 
-    /** The topic ID shows that the other mirror has the same source. */
-    private boolean isInAnotherMirror(LocalTopic topic) {
-        return topic.mirror() != null
-                && !Uuid.ZERO_UUID.equals(topic.sourceTopicId())
-                && topic.sourceTopicId().equals(source.topicId(topic.name()));
+    /** For a stop that has no listing of the source. An unavailable store must not delay the response, and is only a warning. */
+    CompletableFuture<List<String>> read(MissingTopics missing) {
+        return new Flow(mirror.executor())
+                .within(STORE_PATIENCE_MS, missing.read(), null)
+                .handle((names, failure) -> {
+                    if (names != null) {
+                        return names;
+                    }
+                    warn("the source topics that are not mirrored cannot be named: "
+                            + (failure == null ? "the mirror's state does not load" : Texts.reason(failure)));
+                    return List.of();
+                });
     }
 
     /** Ends the operation, with a warning for the topics that the source only mirrors. A stop without a drain does not wait for the source. */

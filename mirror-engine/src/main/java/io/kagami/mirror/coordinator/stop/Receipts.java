@@ -6,6 +6,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.cut.ConsistentCuts;
 import io.kagami.mirror.coordinator.lag.LagMemory;
 import io.kagami.mirror.coordinator.start.LeftOutRanges;
+import io.kagami.mirror.coordinator.start.MissingTopics;
 import io.kagami.mirror.coordinator.stop.core.ReceiptDraft;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.LastPosition;
@@ -44,6 +45,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -74,6 +76,7 @@ public final class Receipts {
     private final LagMemory lags;
     private final ConsistentCuts cuts;
     private final Assessor assessor;
+    private final MissingTopics missingTopics;
 
     private final Consumer<String> written;
     private final Map<String, Receipt> latest = new HashMap<>();
@@ -100,7 +103,8 @@ public final class Receipts {
     private record Draft(Receipt receipt, int bytes) {}
 
     /** What the stores have about some stopped topics. */
-    private record Findings(Defects defects, Map<MirrorPartition, OffsetGap> gaps) {}
+    private record Findings(
+            Defects defects, Map<MirrorPartition, OffsetGap> gaps, Function<String, List<Notice>> omitted) {}
 
     /**
      * @param written a receipt of this topic is there now
@@ -112,7 +116,9 @@ public final class Receipts {
             Syncs syncs,
             LagMemory lags,
             Assessor assessor,
+            MissingTopics missingTopics,
             Consumer<String> written) {
+        this.missingTopics = missingTopics;
         this.assessor = assessor;
         this.cuts = assessor.cuts();
         this.mirror = mirror;
@@ -221,12 +227,15 @@ public final class Receipts {
                 .of(topics.stream()
                         .flatMap(topic -> mirror.partitionsOf(topic).stream())
                         .toList());
+        CompletableFuture<Function<String, List<Notice>>> omitted =
+                missingTopics.read().thenApply(new OmittedTopics(mirror, source)::forReceipts);
         mirror.whenDone(
                 Defects.readWithDamage(mirror, topics, Wait.PATIENTLY)
                         .thenCombine(
                                 cuts.prepareReceipts(topics).thenRun(() -> noteMissedCuts(topics)),
                                 (defects, prepared) -> defects)
-                        .thenCombine(skipped, Findings::new),
+                        .thenCompose(defects ->
+                                skipped.thenCombine(omitted, (gaps, others) -> new Findings(defects, gaps, others))),
                 findings -> request(topics, findings),
                 failure -> postpone(topics, failure));
     }
@@ -347,7 +356,7 @@ public final class Receipts {
                             findings.gaps().get(id),
                             truncated.get(id.at())));
                 }
-                queued.add(draft(topic, partitions, offsets, statuses, findings.defects()));
+                queued.add(draft(topic, partitions, offsets, statuses, findings));
                 if (queued.size() == 1) {
                     mirror.executor().post(this::writeQueued);
                 }
@@ -429,14 +438,16 @@ public final class Receipts {
             List<ReceiptDraft.Partition> partitions,
             List<Row> offsets,
             StatusSnapshot statuses,
-            Defects defects) {
+            Findings findings) {
         long stoppedAtMs = ReceiptDraft.stoppedAtMs(
                         partitions.stream().map(ReceiptDraft.Partition::report).toList())
                 .orElseGet(mirror.executor()::nowMs);
         Receipt.Cut cut = cuts.reached(topic, stoppedAtMs).orElse(null);
         boolean silent = !source.isReachable()
                 || partitions.stream().anyMatch(part -> part.figures().silent());
-        List<Notice> differences = new ArrayList<>(assessor.differences(topic, statuses, defects, cut != null, silent));
+        List<Notice> differences =
+                new ArrayList<>(assessor.differences(topic, statuses, findings.defects(), cut != null, silent));
+        differences.addAll(findings.omitted().apply(topic.name()));
         differences.addAll(syncs.covered().risks(topic, offsets));
         ReceiptGroups groups = groups(offsets);
         ReceiptDraft draft = new ReceiptDraft(

@@ -7,6 +7,7 @@ import io.kagami.mirror.coordinator.forward.ForwardReport;
 import io.kagami.mirror.coordinator.forward.ForwardReports;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
+import io.kagami.mirror.coordinator.start.MissingTopics;
 import io.kagami.mirror.coordinator.stop.core.DrainRound;
 import io.kagami.mirror.coordinator.stop.core.ReceiptDraft;
 import io.kagami.mirror.core.Phase;
@@ -65,12 +66,14 @@ final class StopDryRun {
     private final Assessor assessor;
     private final ForwardReports forwardReports;
     private final Syncs syncs;
+    private final MissingTopics missingTopics;
     private final Flow flow;
     private final PendingStop stop;
     private final Map<MirrorPartition, Long> earlierEnds = new HashMap<>();
     private Defects defects = Defects.NONE;
     private SourceView view = SourceView.SILENT;
     private Map<String, ForwardReport> forwards = Map.of();
+    private List<String> missing = List.of();
 
     /** @param metadata empty if the source has not responded */
     private record SourceView(Map<SourceKey, EndOffsets.End> ends, Optional<ClusterMetadata> metadata) {
@@ -84,6 +87,7 @@ final class StopDryRun {
         this.assessor = shared.assessor();
         this.forwardReports = shared.switchovers().reports();
         this.syncs = shared.syncs();
+        this.missingTopics = shared.discovery().missingTopics();
         this.flow = new Flow(mirror.executor());
         this.stop = stop;
     }
@@ -96,6 +100,8 @@ final class StopDryRun {
                 .thenAccept(found -> defects = found)
                 .thenCompose(done -> watchSource())
                 .thenCompose(done -> readSource())
+                .thenCompose(done -> stop.read(missingTopics))
+                .thenAccept(names -> missing = names)
                 .thenCompose(done -> forwardReports.of(stop.selection().topics()))
                 .thenAccept(reports -> forwards = reports);
     }
@@ -178,7 +184,9 @@ final class StopDryRun {
         StatusSnapshot known = assessor.withKnownLag(statuses);
         stop.alreadyStopped()
                 .forEach(topic -> stop.add(TopicResult.of(topic, Errors.NONE, StatusCode.NOTHING_TO_STOP.of())));
-        reportUnmirrored(view.metadata().map(SourceCluster::userTopics).orElse(Set.of()));
+        view.metadata()
+                .map(SourceCluster::userTopics)
+                .ifPresentOrElse(this::reportUnmirrored, () -> stop.warnOfUnmirrored(missing));
         return assessor.forecast(topics, statuses, stop.options()).thenCompose(forecast -> syncs.groupsAtStop()
                 .find(forecast.assessment().names(), stop.options().kind())
                 .thenAccept(findings -> finish(forecast, known, findings)));

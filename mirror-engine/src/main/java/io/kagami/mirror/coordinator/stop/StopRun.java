@@ -319,6 +319,10 @@ final class StopRun implements Steps<StopState> {
         CompletableFuture<Map<String, List<Notice>>> damage = unfinished.isEmpty()
                 ? CompletableFuture.completedFuture(Map.of())
                 : stop.readLedger(mirror.ledger().damage(Wait.BRIEFLY), Map.of());
+        // A drain has listed the source's topics itself.
+        CompletableFuture<List<String>> missingTopics = drain == null
+                ? stop.read(shared.discovery().missingTopics())
+                : CompletableFuture.completedFuture(List.of());
         return leaders.statuses(unfinished)
                 .thenAcceptBoth(damage, (statuses, damaged) -> {
                     results.addStop(stopped, statuses);
@@ -330,6 +334,9 @@ final class StopRun implements Steps<StopState> {
                 .thenAcceptBoth(groupWarnings, (added, warnings) -> {
                     warnings.forEach(operation::warn);
                     stop.warnOfLateTopics();
+                })
+                .thenAcceptBoth(missingTopics, (added, missing) -> {
+                    stop.warnOfUnmirrored(missing);
                     stop.finish(stopped);
                 });
     }
