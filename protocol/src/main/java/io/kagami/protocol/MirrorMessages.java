@@ -420,10 +420,22 @@ public final class MirrorMessages {
 
     /**
      * @param replace the users that may be changed although they are local, reserved or from another source
-     * @param force whether to accept an input that is empty, stale or possibly truncated
+     * @param force whether to accept an input that is empty, stale, possibly truncated or from a cluster that no mirror copies
+     * @param hasClusterId whether the input's source is known to be a cluster ID, and not a name
      */
     public record ImportUsersRequest(
-            SourceUsers input, List<String> replace, boolean prune, boolean force, boolean dryRun) implements Body {}
+            SourceUsers input,
+            List<String> replace,
+            boolean prune,
+            boolean force,
+            boolean dryRun,
+            @Tag(0) boolean hasClusterId)
+            implements Body {
+        public ImportUsersRequest(
+                SourceUsers input, List<String> replace, boolean prune, boolean force, boolean dryRun) {
+            this(input, replace, prune, force, dryRun, false);
+        }
+    }
 
     public record ImportUsersResponse(
             short errorCode, @Nullable String errorMessage, List<ImportedUser> users, @Tag(0) List<Notice> notices)

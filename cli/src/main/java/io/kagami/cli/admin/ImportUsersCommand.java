@@ -79,7 +79,8 @@ final class ImportUsersCommand extends AdminCommand {
                             false,
                             true,
                             true));
-            response = send(wire, new ImportUsersRequest(input, replace, prune, inputs.force(), dryRun));
+            response = send(
+                    wire, new ImportUsersRequest(input, replace, prune, inputs.force(), dryRun, inputs.hasClusterId()));
         }
         Set<String> unmatched = new TreeSet<>(replace);
         response.users().forEach(user -> unmatched.remove(user.name()));

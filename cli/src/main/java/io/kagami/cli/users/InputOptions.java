@@ -44,7 +44,7 @@ public final class InputOptions {
     @Option(
             names = "--force",
             description =
-                    "Accept an input that is empty, stale or possibly truncated. Do not use it in a scheduled job.")
+                    "Accept an input that is empty, stale, possibly truncated or from an unmirrored cluster. Do not use it in a scheduled job.")
     private boolean force;
 
     @Spec(Spec.Target.MIXEE)
@@ -52,6 +52,11 @@ public final class InputOptions {
 
     public boolean force() {
         return force;
+    }
+
+    /** Whether the owner of the users is the ID in a cluster's own files. */
+    public boolean hasClusterId() {
+        return source == null && (metadata != null || zooKeeper != null);
     }
 
     /** Returns valid users, and passes a sentence about anything that it has ignored to the notes. */

@@ -8,6 +8,7 @@ import io.kagami.broker.metadata.core.SecurityState;
 import io.kagami.broker.metadata.core.UserImports;
 import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.broker.security.auth.LoginOffers;
+import io.kagami.broker.security.core.ImportOwners;
 import io.kagami.broker.security.core.LoginOffer;
 import io.kagami.broker.security.core.LoginReview;
 import io.kagami.mirror.MirrorSpec;
@@ -24,12 +25,12 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.utils.Utils;
 
 /** Collects the inputs of a {@link LoginReview} from a mirror's coordinator and all active brokers. Thread-safe; nothing blocks. */
@@ -44,21 +45,41 @@ public record LoginCheck(Cluster cluster, NodeCalls calls, Coordinators coordina
         if (spec == null || !image.brokers().supports(Feature.LOGIN_CHECK)) {
             return check;
         }
+        ImportOwners owners = ImportOwners.of(image);
+        CompletionStage<LoginReview.Destination> destination = Tasks.all(image.brokers().active().stream()
+                        .map(broker -> offers(broker.registration()))
+                        .toList())
+                .thenCombineAsync(
+                        upstream(spec, owners),
+                        (offers, upstream) ->
+                                destination(image, owners, owners.ofSource(spec.sourceClusterId(), upstream), offers),
+                        executor);
         CompletionStage<Optional<LoginReview>> review = coordinators
                 .atCoordinator(mirror, coordinator -> coordinator.logins(topics))
                 .thenCombineAsync(
-                        Tasks.all(image.brokers().active().stream()
-                                .map(broker -> offers(broker.registration()))
-                                .toList()),
-                        (source, offers) -> source.map(known -> new LoginReview(
+                        destination,
+                        (source, local) -> source.map(known -> new LoginReview(
                                 known,
-                                destination(image, spec, offers),
+                                local,
                                 MirrorConfig.stored(spec.configs()).loginsExclude())),
                         executor);
         return check.thenCombineAsync(
                 review,
                 (checked, found) -> found.map(logins -> merge(checked, logins)).orElse(checked),
                 executor);
+    }
+
+    /** The clusters that the topics have come through. They are requested only if the users have another owner than the source. */
+    private CompletionStage<Set<String>> upstream(MirrorSpec spec, ImportOwners owners) {
+        if (owners.owners().stream()
+                .noneMatch(owner -> owners.isClusterId(owner) && !owner.equals(spec.sourceClusterId()))) {
+            return CompletableFuture.completedFuture(Set.of());
+        }
+        return coordinators
+                .atCoordinator(spec.name(), coordinator -> coordinator.describe(false))
+                .thenApply(described -> described.topics().stream()
+                        .flatMap(topic -> topic.originPath().stream())
+                        .collect(Collectors.toSet()));
     }
 
     /** The review replaces the sync's warning about missing users. */
@@ -89,19 +110,30 @@ public record LoginCheck(Cluster cluster, NodeCalls calls, Coordinators coordina
         return new LoginOffer(offer.method().at(address), offer.users(), offer.validity());
     }
 
-    private LoginReview.Destination destination(ClusterImage image, MirrorSpec spec, List<List<LoginOffer>> responses) {
+    /** @param ofSource the owners whose users are this source's */
+    private LoginReview.Destination destination(
+            ClusterImage image, ImportOwners owners, Set<String> ofSource, List<List<LoginOffer>> responses) {
         List<LoginOffer> offers = responses.stream().flatMap(List::stream).toList();
         SecurityState security = image.security();
         Map<String, Long> agesMs = new HashMap<>();
         Set<String> former = new HashSet<>();
         Set<String> foreign = new HashSet<>();
-        boolean onlySource = security.imports().activeSources().size() == 1
-                && image.mirrors().values().stream()
-                        .allMatch(other -> Objects.equals(other.sourceClusterId(), spec.sourceClusterId()));
+        Map<String, String> otherClusters = new HashMap<>();
         security.imports().origins().forEach((user, origin) -> {
-            if (origin.standing() != UserImports.Standing.LOCAL) {
-                (LoginReview.isImportOf(origin.source(), spec.sourceClusterId(), onlySource) ? former : foreign)
-                        .add(user);
+            if (origin.standing() == UserImports.Standing.LOCAL) {
+                return;
+            }
+            String owner = origin.source();
+            if (ofSource.contains(owner)) {
+                former.add(user);
+                return;
+            }
+            if (owners.isClusterId(owner)) {
+                otherClusters.put(user, owner);
+            }
+            // The users of a cluster that no mirror copies may be there by mistake.
+            if (!owners.isClusterId(owner) || owners.sources().contains(owner)) {
+                foreign.add(user);
             }
         });
         for (String user : former) {
@@ -111,6 +143,6 @@ public record LoginCheck(Cluster cluster, NodeCalls calls, Coordinators coordina
                 .map(BrokerImage::id)
                 .filter(id -> offers.stream().noneMatch(offer -> offer.method().node() == id))
                 .toList();
-        return new LoginReview.Destination(offers, silent, agesMs, former, foreign);
+        return new LoginReview.Destination(offers, silent, agesMs, former, foreign, otherClusters);
     }
 }

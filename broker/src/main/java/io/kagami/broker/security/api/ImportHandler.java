@@ -11,6 +11,7 @@ import io.kagami.broker.network.Session;
 import io.kagami.broker.network.api.Handler;
 import io.kagami.broker.security.audit.AuditLog;
 import io.kagami.broker.security.audit.SecurityWriter;
+import io.kagami.broker.security.core.ImportOwners;
 import io.kagami.broker.security.core.ImportPlan;
 import io.kagami.broker.security.core.ImportWarnings;
 import io.kagami.mirror.core.Feature;
@@ -121,7 +122,9 @@ public final class ImportHandler implements Handler {
             return refuse(Errors.INVALID_REQUEST, problem.get());
         }
         ImportPlan plan = new ImportPlan(current.security(), request, reserved);
-        Optional<String> doubt = plan.doubt();
+        Optional<String> doubt = ImportOwners.of(current)
+                .mismatch(request.input().source(), request.hasClusterId())
+                .or(plan::doubt);
         if (doubt.isPresent() && !request.force()) {
             return refuse(
                     Errors.POLICY_VIOLATION,

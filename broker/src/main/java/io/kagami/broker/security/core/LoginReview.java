@@ -1,6 +1,5 @@
 package io.kagami.broker.security.core;
 
-import io.kagami.broker.metadata.core.UserSource;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.acl.SourceLogins;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
@@ -26,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -46,14 +46,16 @@ public final class LoginReview {
      * @param silent the active brokers that have not
      * @param importAgesMs by user
      * @param formerUsers those that are known to have come from this source
-     * @param foreignUsers those of all other imports
+     * @param foreignUsers those that are imported for another source
+     * @param otherClusters by user, the ID of the other cluster that its credentials are known to have come from
      */
     public record Destination(
             List<LoginOffer> offers,
             List<Integer> silent,
             Map<String, Long> importAgesMs,
             Set<String> formerUsers,
-            Set<String> foreignUsers) {}
+            Set<String> foreignUsers,
+            Map<String, String> otherClusters) {}
 
     private final SourceLogins source;
     private final Destination destination;
@@ -84,11 +86,6 @@ public final class LoginReview {
             users.keySet().forEach(user -> applications.add("User:" + user));
         }
         applications.removeIf(principal -> isExempt(principal) || !existsOnSource(SourceLogins.userOf(principal)));
-    }
-
-    /** An import's owner is a cluster ID, or else a name, which cannot tell the sources of several mirrors or imports apart. */
-    public static boolean isImportOf(String owner, String sourceClusterId, boolean onlySource) {
-        return owner.equals(sourceClusterId) || (onlySource && !UserSource.looksLikeClusterId(owner));
     }
 
     private boolean isExempt(String principal) {
@@ -140,6 +137,7 @@ public final class LoginReview {
         String user = SourceLogins.userOf(principal);
         Long ageMs = destination.importAgesMs().get(user);
         Optional<Notice> obstacle = (mechanisms(user).isEmpty() ? obstacle(user) : scramObstacle(user))
+                .or(() -> source.users() == null ? otherCluster(user) : Optional.empty())
                 .or(() -> hasRights(principal) || source.superUsers().contains(principal)
                         ? Optional.empty()
                         : Optional.of(StatusCode.LOGIN_WITHOUT_RIGHTS.of(PRINCIPALS)));
@@ -220,7 +218,15 @@ public final class LoginReview {
         return unless(fits, StatusCode.LOGIN_NOT_OFFERED.of(needed))
                 .or(() -> unless(
                         fits.and(offer -> offer.mayAdmit(user)),
-                        StatusCode.MISSING_CREDENTIALS.of(PRINCIPALS).with("mechanism", names)));
+                        StatusCode.MISSING_CREDENTIALS.of(PRINCIPALS).with("mechanism", names)))
+                .or(() -> otherCluster(user));
+    }
+
+    /** After a failover, the source no longer says whose password is the right one. */
+    private Optional<Notice> otherCluster(String user) {
+        return Optional.ofNullable(destination.otherClusters().get(user))
+                .filter(id -> !source.failedOver())
+                .map(id -> StatusCode.CREDENTIALS_OF_OTHER_CLUSTER.of(PRINCIPALS, id));
     }
 
     private Optional<String> doubt(String user, Long ageMs) {
@@ -369,14 +375,22 @@ public final class LoginReview {
         // The source hides its super users, so a user without ACLs may still be an application.
         add(
                 warnings,
-                StatusCode.MISSING_CREDENTIALS,
+                StatusCode.MISSING_CREDENTIALS::of,
                 users.keySet().stream()
                         .filter(user -> !applications.contains("User:" + user) && !stored.contains(user)));
+        users.keySet().stream()
+                .filter(user -> !applications.contains("User:" + user)
+                        && destination.otherClusters().containsKey(user))
+                .collect(Collectors.groupingBy(destination.otherClusters()::get, TreeMap::new, Collectors.toList()))
+                .forEach((id, names) -> add(
+                        warnings,
+                        principals -> StatusCode.CREDENTIALS_OF_OTHER_CLUSTER.of(principals, id),
+                        names.stream()));
         boolean usesScram = !users.isEmpty() || methods.stream().anyMatch(LoginMethod::isScram);
         if (source.users() != null) {
             add(
                     warnings,
-                    StatusCode.EXTRA_CREDENTIALS,
+                    StatusCode.EXTRA_CREDENTIALS::of,
                     stored.stream()
                             .filter(user -> !users.containsKey(user)
                                     && !destination.foreignUsers().contains(user)
@@ -386,13 +400,13 @@ public final class LoginReview {
         }
     }
 
-    private void add(Set<Notice> warnings, StatusCode code, Stream<String> names) {
+    private void add(Set<Notice> warnings, Function<String, Notice> notice, Stream<String> names) {
         List<String> principals = names.map("User:"::concat)
                 .filter(principal -> !isExempt(principal))
                 .sorted()
                 .toList();
         if (!principals.isEmpty()) {
-            warnings.add(code.of(LoginReport.names(principals)));
+            warnings.add(notice.apply(LoginReport.names(principals)));
         }
     }
 

@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
 class LoginReviewTest {
@@ -35,6 +34,7 @@ class LoginReviewTest {
     private List<LoginOffer> offers = offers(Set.of("app"), methods);
     private List<Integer> silent = List.of();
     private Map<String, Long> importAges = Map.of("app", 1_000L);
+    private Map<String, String> otherClusters = Map.of();
     private List<String> excluded = List.of();
 
     private static List<LoginMethod> listener(int node, String protocol, String... settings) {
@@ -73,7 +73,7 @@ class LoginReviewTest {
                         ownName,
                         unread,
                         false),
-                new LoginReview.Destination(offers, silent, importAges, Set.of(), Set.of()),
+                new LoginReview.Destination(offers, silent, importAges, Set.of(), Set.of(), otherClusters),
                 TopicSelector.of(excluded, List.of()));
     }
 
@@ -105,12 +105,15 @@ class LoginReviewTest {
     }
 
     @Test
-    void anImportFromAnotherClusterDoesNotCount() {
-        String id = new Uuid(1, 1).toString();
-        assertThat(LoginReview.isImportOf(id, id, false)).isTrue();
-        assertThat(LoginReview.isImportOf(new Uuid(2, 2).toString(), id, true)).isFalse();
-        assertThat(LoginReview.isImportOf("kafka/prod", id, true)).isTrue();
-        assertThat(LoginReview.isImportOf("kafka/prod", id, false)).isFalse();
+    void aPasswordFromAnotherClusterLocksOut() {
+        importAges = Map.of();
+        otherClusters = Map.of("app", "staging");
+        assertLogin(State.LOCKED_OUT, StatusCode.CREDENTIALS_OF_OTHER_CLUSTER);
+        users = null;
+        assertLogin(State.LOCKED_OUT, StatusCode.CREDENTIALS_OF_OTHER_CLUSTER);
+        users = Map.of("app", List.of(SCRAM));
+        grantees = Set.of();
+        assertThat(findings()).containsExactly("WARNING CREDENTIALS_OF_OTHER_CLUSTER");
     }
 
     @Test

@@ -181,4 +181,19 @@ class UserImportTest {
             awaitGeneration(world, 1);
         });
     }
+
+    @Test
+    void theUsersOfAClusterThatNoMirrorCopiesNeedForceOnce() {
+        MirrorWorld.simulate(world -> {
+            world.source.create("t0", 1);
+            world.startMirror();
+            world.awaitEqual();
+            String staging = new Uuid(3, 3).toString();
+            assertThat(send(world, staging, 1, false, false).errorCode()).isEqualTo(Errors.POLICY_VIOLATION.code());
+            assertThat(world.world.image().security().credentials()).isEmpty();
+            assertThat(send(world, staging, 1, true, false).errorCode()).isZero();
+            assertThat(send(world, staging, 2, false, false).errorCode()).isZero();
+            assertThat(world.operator.check("all").errorCode()).isZero();
+        });
+    }
 }
