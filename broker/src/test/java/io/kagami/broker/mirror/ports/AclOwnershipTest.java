@@ -116,4 +116,25 @@ class AclOwnershipTest {
         assertThat(history.compare(second).revokedAllows()).containsExactlyInAnyOrder(PAYMENTS, ALL_TOPICS);
         assertThat(history.report(second).differences()).hasSize(1);
     }
+
+    @Test
+    void theAclsOfAnotherSourceDoNotApplyToATopicWithTheSameName() {
+        Acl deny = new Acl(
+                AclResource.TOPIC,
+                "orders",
+                PatternType.LITERAL,
+                "User:eve",
+                "*",
+                AclOperation.ALL,
+                AclPermissionType.DENY);
+        Mirror second = new Mirror("second", source("other", ORDERS, deny, PAYMENTS), "");
+        history.start(second, "payments");
+        history.start(new Mirror("first", source("one"), ""), "orders");
+        history.sync(second);
+        assertThat(stored()).containsExactly(PAYMENTS);
+
+        second.source().acls().add(ALL_TOPICS);
+        history.sync(second);
+        assertThat(stored()).containsExactlyInAnyOrder(PAYMENTS, ALL_TOPICS, deny);
+    }
 }

@@ -50,7 +50,7 @@ public record AclPlan(List<Change> changes, List<Acl> stale, List<Acl> withheld,
      * exception: it is added with a new ALLOW that it restricts, and kept as long as a stale one.
      */
     public static AclPlan of(SourceAcls listed, DestinationAcls destination, AclScope scope, Evidence evidence) {
-        Set<Acl> source = new HashSet<>(effective(listed, destination));
+        Set<Acl> source = withoutOtherSources(effective(listed, destination), destination, scope);
         Set<Acl> owned = destination.ownedBy(scope.mirror());
         Predicate<Acl> follows = scope.selected().and(acl -> !namesWritableTopic(acl, destination, scope));
         MovedWriters writers = new MovedWriters(destination, scope);
@@ -156,6 +156,19 @@ public record AclPlan(List<Change> changes, List<Acl> stale, List<Acl> withheld,
                         || !(destination.superUsers().contains(acl.principal())
                                 || acl.host().equals(AclHosts.NONE)))
                 .collect(Collectors.toSet());
+    }
+
+    /**
+     * An ACL that names the topic of another source's mirror is meant for a different topic with that name. Such a DENY stays only if it restricts a
+     * prefixed or wildcard ALLOW.
+     */
+    private static Set<Acl> withoutOtherSources(Set<Acl> acls, DestinationAcls destination, AclScope scope) {
+        Map<Boolean, List<Acl>> foreign = acls.stream()
+                .collect(Collectors.partitioningBy(acl ->
+                        namesTopic(acl) && destination.mirrorsFromOtherSource(acl.name(), scope.sourceClusterId())));
+        Set<Acl> kept = new HashSet<>(foreign.get(false));
+        kept.addAll(select(foreign.get(true), restrictsAnyOf(foreign.get(false))));
+        return kept;
     }
 
     /** A topic that has failed over, from any mirror, or that was created on the destination, is no longer the source's to control. */

@@ -46,6 +46,13 @@ public record DestinationAcls(
                         || owner.equals(AclOwners.deletedMirrorOf(sourceClusterId)));
     }
 
+    /** False if either source is unknown. */
+    boolean mirrorsFromOtherSource(String name, String sourceClusterId) {
+        Topic topic = topics.get(name);
+        String source = topic == null || !topic.mirrored() ? null : sources.get(topic.mirror());
+        return source != null && sourceClusterId != null && !source.equals(sourceClusterId);
+    }
+
     /** The ACLs after these changes. */
     public DestinationAcls after(List<AclPlan.Change> changes) {
         Map<Acl, Set<String>> next = new HashMap<>();
