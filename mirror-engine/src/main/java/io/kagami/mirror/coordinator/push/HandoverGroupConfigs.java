@@ -3,13 +3,15 @@ package io.kagami.mirror.coordinator.push;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.TopicOrigins;
+import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalGroupConfigs;
+import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.source.SourceGroupConfigs;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,10 +42,10 @@ final class HandoverGroupConfigs {
      *
      * @param writes while it is false, the target only validates the changes
      */
-    CompletableFuture<?> copy(Collection<String> groups, BooleanSupplier writes) {
+    CompletableFuture<?> copy(Map<String, Standing> groups, BooleanSupplier writes) {
         LocalGroupConfigs local = peers.mirror().cluster().groupConfigs();
         Map<String, Map<String, String>> own = new TreeMap<>();
-        groups.forEach(group -> own.put(group, local.get(group).overrides()));
+        groups.forEach((group, standing) -> own.put(group, toCarry(local.get(group), standing)));
         own.values().removeIf(Map::isEmpty);
         if (own.isEmpty() || !peers.client().cluster().hasGroupConfigs()) {
             missing.clear();
@@ -57,6 +59,21 @@ final class HandoverGroupConfigs {
                         local.defaults().keySet())
                 .thenCompose(found -> peers.flow()
                         .each(own.keySet(), GROUPS_AT_ONCE, group -> copy(group, own.get(group), found, writes)));
+    }
+
+    /** Values that were synced from a source of none of the group's topics are those of another group with the same ID. */
+    private Map<String, String> toCarry(LocalGroupConfigs.Stored stored, Standing standing) {
+        LocalCluster cluster = peers.mirror().cluster();
+        String syncedFrom =
+                stored.mirror() == null ? null : cluster.sourceClusterIds().get(stored.mirror());
+        Map<String, String> values = new TreeMap<>(stored.overrides());
+        if (syncedFrom != null
+                && standing.offsets().keySet().stream()
+                        .flatMap(at -> cluster.topic(at.topic()).stream())
+                        .allMatch(topic -> new TopicOrigins(cluster, syncedFrom).isOtherSource(topic.mirror()))) {
+            values.entrySet().removeAll(stored.synced().entrySet());
+        }
+        return values;
     }
 
     private CompletableFuture<Void> copy(

@@ -169,7 +169,7 @@ final class HandoverGroups {
                                                 Printable.of(group), PushPeers.reason(failure)));
                                         return null;
                                     })))
-                    .thenCompose(committed -> configs.copy(groups.keySet(), current))
+                    .thenCompose(committed -> configs.copy(groups, current))
                     .thenCompose(copied -> read())
                     .thenApply(again -> {
                         if (!again.equals(groups) && !force) {
@@ -227,7 +227,7 @@ final class HandoverGroups {
                                                 .forEach(at -> outcome(at.topic())
                                                         .activeOnTarget()
                                                         .add(group))))
-                        .thenCompose(done -> configs.copy(groups.keySet(), () -> false))));
+                        .thenCompose(done -> configs.copy(groups, () -> false))));
     }
 
     private static <T> CompletableFuture<Map<PartitionName, T>> noneIfRefused(Throwable failure) {

@@ -2,6 +2,7 @@ package io.kagami.mirror.sync.configs;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.TopicOrigins;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -162,7 +163,7 @@ public final class GroupConfigSync {
         CompletableFuture<Void> done = new CompletableFuture<>();
         String owner = local().get(group).mirror();
         // Two sources with the same group would otherwise overwrite each other in every round.
-        if (owner != null && !owner.equals(mirror.name()) && isMirroring(owner)) {
+        if (owner != null && !owner.equals(mirror.name()) && keepsGroups(owner)) {
             failures.put(group, "mirror " + owner + " has synced other values");
             done.complete(null);
         } else {
@@ -174,9 +175,11 @@ public final class GroupConfigSync {
         return done;
     }
 
-    private boolean isMirroring(String other) {
+    /** After another source's failover, its applications run with the values that it has synced. */
+    private boolean keepsGroups(String other) {
+        boolean otherSource = new TopicOrigins(mirror.cluster(), source.pinned()).isOtherSource(other);
         return mirror.cluster().topicsOf(other).stream()
-                .anyMatch(topic -> topic.role().isFetched());
+                .anyMatch(topic -> otherSource || topic.role().isFetched());
     }
 
     /** A group that is gone from the source may have moved, so it keeps its configs while it has offsets or members on the destination. */
