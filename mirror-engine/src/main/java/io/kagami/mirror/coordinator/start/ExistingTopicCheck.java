@@ -2,6 +2,7 @@ package io.kagami.mirror.coordinator.start;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.TopicOrigins;
 import io.kagami.mirror.coordinator.operation.RejoinGate;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.core.Failure;
@@ -113,7 +114,7 @@ public final class ExistingTopicCheck {
 
     private boolean hasKnownId() {
         return topic.topicId().equals(hadNoId() ? destination.topicId() : destination.sourceTopicId())
-                || (topic.topicId().equals(Uuid.ZERO_UUID) && destination.mirror() != null);
+                || (topic.topicId().equals(Uuid.ZERO_UUID) && mirror.name().equals(destination.mirror()));
     }
 
     /** An upgrade of the source gives its topics IDs. Only the records tell such a topic from a recreated one. */
@@ -137,8 +138,14 @@ public final class ExistingTopicCheck {
 
     /** @param reason null if the IDs alone decide */
     private void refuseId(String reason) {
-        Notice other = StatusCode.TOPIC_ID_DIFFERS.of(destination.topicId(), topic.topicId());
-        done.accept(TopicResult.of(topic.name(), Errors.INCONSISTENT_TOPIC_ID, other.with("reason", reason)));
+        TopicOrigins origins = new TopicOrigins(mirror.cluster(), source.pinned());
+        // The remedy for a different ID deletes the topic, which another source's applications may be using.
+        Notice cause = origins.isOtherSource(destination.mirror())
+                ? StatusCode.TOPIC_NAME_TAKEN.of().with("origin", origins.describe(destination))
+                : StatusCode.TOPIC_ID_DIFFERS
+                        .of(destination.topicId(), topic.topicId())
+                        .with("reason", reason);
+        done.accept(TopicResult.of(topic.name(), Errors.INCONSISTENT_TOPIC_ID, cause));
     }
 
     /** Describes the total, then the first few partitions. */

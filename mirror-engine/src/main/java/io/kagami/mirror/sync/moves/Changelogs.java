@@ -2,6 +2,7 @@ package io.kagami.mirror.sync.moves;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.TopicOrigins;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.config.RetentionRules;
@@ -126,8 +127,17 @@ public final class Changelogs {
     private List<String> inAnyMirror() {
         return mirror.cluster().topicNames().stream()
                 .filter(topic -> topic.endsWith(SourceCluster.CHANGELOG_SUFFIX)
-                        && mirror.cluster().wasCopied(topic))
+                        && mirror.cluster().wasCopied(topic)
+                        && !isOfOtherSource(topic))
                 .toList();
+    }
+
+    private boolean isOfOtherSource(String name) {
+        TopicOrigins origins = new TopicOrigins(mirror.cluster(), source.pinned());
+        return mirror.cluster()
+                .topic(name)
+                .filter(topic -> topic.mirror() != null && !origins.isCopyOf(topic, source.topicId(name)))
+                .isPresent();
     }
 
     /**
@@ -287,7 +297,7 @@ public final class Changelogs {
     /** Omits pushed topics, of which the source has the copy. */
     private List<LocalTopic> copies(ChangelogOwners owners) {
         return owners.topics().stream()
-                .filter(mirror.cluster()::wasCopied)
+                .filter(name -> mirror.cluster().wasCopied(name) && !isOfOtherSource(name))
                 .flatMap(name -> mirror.cluster().topic(name).stream())
                 .filter(topic ->
                         isActive(topic) || mirror.pushes().find(topic.name()).isEmpty())
@@ -307,6 +317,9 @@ public final class Changelogs {
         owners.topics().stream()
                 .filter(name -> ForgottenTopics.isForgotten(mirror, name))
                 .forEach(name -> problems.put(name, "is not mirrored; mirror it, or add it to topics.exclude"));
+        owners.topics().stream()
+                .filter(this::isOfOtherSource)
+                .forEach(name -> problems.put(name, "is not mirrored, because another source's topic has its name"));
         Map<Boolean, List<LocalTopic>> active =
                 copies(owners).stream().collect(Collectors.partitioningBy(Changelogs::isActive));
         List<CompletableFuture<Void>> checks = new ArrayList<>();
