@@ -7,6 +7,7 @@ import io.kagami.broker.config.ConfigEdits.Changes;
 import io.kagami.broker.config.ConfigEdits.Keys;
 import io.kagami.broker.config.GroupConfigs;
 import io.kagami.broker.config.LoggerConfigs;
+import io.kagami.broker.config.StoppedTopicConfigs;
 import io.kagami.broker.config.TieringRules;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.config.TopicDefaults;
@@ -22,10 +23,7 @@ import io.kagami.broker.network.Session;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.admission.ConfigAdmission;
-import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.core.config.DestinationConfigs;
-import io.kagami.mirror.core.config.HeldRecords;
 import io.kagami.mirror.core.config.Offloading;
 import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.protocol.MirrorResource;
@@ -43,6 +41,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
@@ -213,39 +212,34 @@ final class AlterConfigsHandler {
         if (refusal != null || validateOnly) {
             return CompletableFuture.completedFuture(refusal);
         }
-        rememberAccepted(topic, changes);
-        return cluster.propose(new TopicConfigChanged(topic.id(), changes))
-                .handle((image, failure) -> failure == null ? null : MetadataErrors.refusalIn(failure))
+        Optional<StoppedTopicConfigs> stopped = stopped(topic);
+        // A replacement repeats every override, so only another value is a choice.
+        String policy = changes.get(TopicConfig.CLEANUP_POLICY_CONFIG);
+        boolean choosesPolicy =
+                policy != null && (asked.oneByOne() || !policy.equals(now.get(TopicConfig.CLEANUP_POLICY_CONFIG)));
+        Map<String, String> stored =
+                stopped.map(rules -> rules.complete(changes, choosesPolicy)).orElse(changes);
+        Refusal note = stopped.filter(rules -> !choosesPolicy)
+                .flatMap(rules -> rules.suspension(stored))
+                .map(notice -> refusal(Errors.NONE, "Topic '" + topic.name() + "': " + notice.text()))
+                .orElse(null);
+        return cluster.propose(new TopicConfigChanged(topic.id(), stored))
+                .handle((image, failure) -> failure == null ? note : MetadataErrors.refusalIn(failure))
                 .toCompletableFuture();
     }
 
-    /** A stopped topic keeps its held records, unless the same request ends the hold. */
-    private Optional<Refusal> removesHeld(TopicImage topic, Map<String, String> changes) {
-        Map<String, String> after = ConfigEdits.after(topic.configs(), changes);
-        HeldRecords held = HeldRecords.marked(after);
-        if (topic.mirror() == null || topic.mirrored() || !held.any()) {
+    private Optional<StoppedTopicConfigs> stopped(TopicImage topic) {
+        if (topic.mirror() == null || topic.mirrored()) {
             return Optional.empty();
         }
         TopicDefaults defaults = TopicDefaults.of(cluster, options);
-        DestinationConfigs before = new DestinationConfigs(
-                topic.configs(), key -> defaults.value(key, Map.of()), key -> false, (key, value) -> null);
-        return RetentionRules.removesMore(before, key -> defaults.value(key, after))
-                ? Optional.of(refusal(
-                        Errors.POLICY_VIOLATION,
-                        "Topic '" + topic.name() + "': " + held.afterStop().cause() + "."))
-                : Optional.empty();
+        return Optional.of(new StoppedTopicConfigs(cluster.image(), topic, key -> defaults.value(key, Map.of())));
     }
 
-    /** Remembers the synced retention and compaction of a stopped topic, so that a restore undoes only a client's change. */
-    private void rememberAccepted(TopicImage topic, Map<String, String> changes) {
-        if (topic.mirror() != null
-                && !topic.mirrored()
-                && cluster.image().brokers().supports(Feature.LAST_COPY)
-                && !topic.configs().containsKey(RetentionRules.ACCEPTED)
-                && changes.keySet().stream().anyMatch(RetentionRules.CLEANING_KEYS::contains)) {
-            TopicKeys current = new TopicKeys(topic.configs(), TopicDefaults.of(cluster, options));
-            changes.put(RetentionRules.ACCEPTED, RetentionRules.encodeAccepted(current::value));
-        }
+    private Optional<Refusal> removesHeld(TopicImage topic, Map<String, String> changes) {
+        return stopped(topic)
+                .flatMap(rules -> rules.refusal(changes))
+                .map(held -> refusal(Errors.POLICY_VIOLATION, "Topic '" + topic.name() + "': " + held.cause() + "."));
     }
 
     /** While a topic is mirrored its settings are the source's, but for those that the mirror never takes from there. */

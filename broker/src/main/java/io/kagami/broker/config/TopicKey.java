@@ -265,6 +265,12 @@ public enum TopicKey {
             null,
             any(ConfigDef.Type.STRING),
             "Set by a broker: the retention and compaction configs that a restore returns to."),
+    MIRROR_SOURCE_POLICY(
+            RetentionRules.SOURCE_POLICY,
+            null,
+            null,
+            any(ConfigDef.Type.STRING),
+            "Set by a mirror: the source's cleanup.policy, which limits the policy that runs when a hold ends."),
     MIRROR_START_OFFSETS(
             StartOffsets.CONFIG,
             null,

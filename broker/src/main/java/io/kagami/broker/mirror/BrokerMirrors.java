@@ -50,6 +50,7 @@ import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalConfigs;
 import io.kagami.mirror.runtime.Inspections;
 import io.kagami.mirror.runtime.RunningMirrors;
 import io.kagami.mirror.status.TotalLag;
@@ -85,6 +86,7 @@ public final class BrokerMirrors implements AutoCloseable {
             int statePartitions, int stateReplicas, Supplier<EngineOptions> engine, MirrorCredentials credentials) {}
 
     private final Cluster cluster;
+    private final LocalConfigs topicConfigs;
     private final InstantSource clock;
     private final Partitions partitions;
     private final NodeCalls calls;
@@ -114,6 +116,7 @@ public final class BrokerMirrors implements AutoCloseable {
             Options options,
             MeterRegistry registry) {
         this.cluster = node.cluster();
+        this.topicConfigs = metadata.configs();
         this.partitions = node.partitions();
         this.calls = node.calls();
         this.later = node.later();
@@ -319,7 +322,7 @@ public final class BrokerMirrors implements AutoCloseable {
             VersionHandler versions) {
         ScrubHandler scrubs = new ScrubHandler(cluster, scrub, damage());
         return new CommandTable.Handlers(
-                new MirrorHandler(cluster, engine, engine, admission),
+                new MirrorHandler(cluster, engine, engine, admission, topicConfigs::defaultValue),
                 new PushHandler(cluster, engine),
                 new InspectionHandler(
                         cluster,

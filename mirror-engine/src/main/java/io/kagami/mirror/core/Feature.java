@@ -55,7 +55,9 @@ public enum Feature {
     /** A head can outrank a log that has lost records, which its leader then refills from the bucket. */
     BUCKET_REFILL(8),
     /** The names of the source topics that a mirror could not start are stored. */
-    MISSING_TOPICS(8);
+    MISSING_TOPICS(8),
+    /** A held topic stores the cleanup policy of its source. */
+    SOURCE_POLICY(8);
 
     private final int metadataVersion;
 

@@ -300,6 +300,10 @@ public enum StatusCode {
             "this cluster may have the only copy of records that the source has {removed}, so it suspends compaction and retention,"
                     + " and refuses DeleteRecords and configs that remove more;"
                     + " see docs/mirror/undo.md, or end that protection with the topic config {config}")),
+    POLICY_SUSPENDED(
+            config("the source may have changed cleanup.policy to {policy}, which nobody has accepted,"
+                    + " so the end of the hold leaves the topic without a policy, and it grows"),
+            Remedy.SET_CONFIGS),
     ACCEPT_REMOVES(
             "accepting the held changes removes {records} of the present records, possibly without a salvage file"),
     ACCEPT_REMOVES_AT_MOST(

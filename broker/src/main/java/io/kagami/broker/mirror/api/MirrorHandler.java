@@ -1,10 +1,12 @@
 package io.kagami.broker.mirror.api;
 
 import io.kagami.broker.config.ConfigEdits.Changes;
+import io.kagami.broker.config.StoppedTopicConfigs;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.CurrentImage;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.ClusterRules;
+import io.kagami.broker.metadata.core.ConfigRecord.TopicConfigChanged;
 import io.kagami.broker.metadata.core.MirrorRecord.MirrorCreated;
 import io.kagami.broker.metadata.core.MirrorRecord.MirrorDeleted;
 import io.kagami.broker.metadata.core.TopicImage;
@@ -25,6 +27,7 @@ import io.kagami.mirror.core.stop.FailoverChoice;
 import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.peer.Coordinators;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.status.Findings;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
@@ -46,7 +49,9 @@ import io.kagami.protocol.MirrorMessages.MirroredPosition;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.acl.AclResource;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.MirrorOperation;
+import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -59,6 +64,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
@@ -78,8 +84,15 @@ public final class MirrorHandler {
     private final MirrorEngine engine;
     private final Coordinators coordinators;
     private final ConfigAdmission admission;
+    private final UnaryOperator<String> topicDefaults;
 
-    public MirrorHandler(Cluster cluster, MirrorEngine engine, Coordinators coordinators, ConfigAdmission admission) {
+    public MirrorHandler(
+            Cluster cluster,
+            MirrorEngine engine,
+            Coordinators coordinators,
+            ConfigAdmission admission,
+            UnaryOperator<String> topicDefaults) {
+        this.topicDefaults = topicDefaults;
         this.admission = admission;
         this.cluster = cluster;
         this.currentImage = new CurrentImage(cluster);
@@ -389,8 +402,23 @@ public final class MirrorHandler {
         ClusterRules.checkEmpty(image, mirror).ifPresent(refusal -> {
             throw new Refused(refusal.errorCode(), refusal.message());
         });
-        return cluster.propose(new MirrorDeleted(mirror))
-                .thenApply(done -> new MirrorResponse((short) 0, null, List.of(), List.of()));
+        // The holds of the mirror's topics end with it.
+        List<CompletableFuture<ClusterImage>> released = new ArrayList<>();
+        Findings suspended = new Findings();
+        for (TopicImage topic : image.topicsOf(mirror).values()) {
+            StoppedTopicConfigs configs = new StoppedTopicConfigs(image, topic, topicDefaults);
+            Map<String, String> changes = configs.onRelease();
+            if (!changes.isEmpty()) {
+                released.add(cluster.propose(new TopicConfigChanged(topic.id(), changes))
+                        .toCompletableFuture());
+                configs.suspension(changes).ifPresent(notice -> suspended.add(notice, topic.name()));
+            }
+        }
+        List<Notice> notices = suspended.notices("topics");
+        List<String> warnings = notices.stream().map(Notice::text).toList();
+        return Tasks.all(released)
+                .thenCompose(stored -> cluster.propose(new MirrorDeleted(mirror)))
+                .thenApply(done -> new MirrorResponse((short) 0, null, List.of(), warnings, null, notices));
     }
 
     CompletionStage<ListClusterMirrorsResponse> list(Access access) {

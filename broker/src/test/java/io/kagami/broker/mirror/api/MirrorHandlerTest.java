@@ -2,6 +2,7 @@ package io.kagami.broker.mirror.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.metadata.Placement;
 import io.kagami.broker.metadata.RaftCluster;
 import io.kagami.broker.metadata.Releases;
@@ -146,7 +147,8 @@ class MirrorHandlerTest {
     @BeforeEach
     void start() {
         cluster = RaftCluster.start(directory, 1, null, InstantSource.system(), failure -> {});
-        MirrorHandler handler = new MirrorHandler(cluster, engine, engine, Admissions.in(directory));
+        MirrorHandler handler =
+                new MirrorHandler(cluster, engine, engine, Admissions.in(directory), TopicConfigs::defaultValue);
         commands = new CommandTable(
                 cluster,
                 unwatched -> unwatched,

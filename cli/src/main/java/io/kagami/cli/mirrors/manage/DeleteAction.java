@@ -14,9 +14,12 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.TopicSummary;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -87,8 +90,13 @@ public final class DeleteAction extends MirrorAction {
                 active.add(topic.name());
             }
         }
+        List<Notice> suspended = Stream.ofNullable(described.health())
+                .flatMap(health -> health.held().stream())
+                .filter(note -> note.is(StatusCode.POLICY_SUSPENDED))
+                .toList();
+        List<String> warnings = suspended.stream().map(Notice::text).toList();
         return active.isEmpty()
-                ? new MirrorResponse((short) 0, null, kept, List.of())
+                ? new MirrorResponse((short) 0, null, kept, warnings, null, suspended)
                 : notEmpty("stop these topics first", active);
     }
 

@@ -351,6 +351,50 @@ class HeldRecordsTest extends PartitionScenarios {
         });
     }
 
+    /** The source is gone, and no node remembers its configs. The old policy alone would leave none of the 30 records. */
+    @ParameterizedTest
+    @CsvSource({"delete, compact, false", "compact, delete, false", "delete, compact, true"})
+    void theEndOfAHoldStartsNoPolicyThatTheSourceHasDropped(String before, String after, boolean deletesMirror) {
+        simulate(1, Map.of("cleanup.policy", before, "retention.ms", "25000", "min.compaction.lag.ms", "25000"), () -> {
+            change(Map.of("cleanup.policy", after));
+            world.source.stopAll();
+            world.crash(false);
+            ok(world.operator.stop("t0", Permit.FORCE));
+            overwriteKeys();
+            assertThat(health().held()).anyMatch(notice -> notice.is(StatusCode.POLICY_SUSPENDED));
+            if (deletesMirror) {
+                assertThat(ok(world.operator.delete()).notices())
+                        .anyMatch(notice -> notice.is(StatusCode.POLICY_SUSPENDED));
+            } else {
+                world.setTopicConfig("t0", RetentionRules.COMPACTION_HELD, "false");
+                world.setTopicConfig("t0", RetentionRules.START_HELD, "false");
+            }
+            settle();
+            assertThat(readable()).isEqualTo(30);
+            if (!deletesMirror) {
+                assertThat(gauge("configs.held")).isOne();
+                assertThat(health().held()).noneMatch(notice -> notice.is(StatusCode.HELD_AFTER_STOP));
+                world.setTopicConfig("t0", "cleanup.policy", after);
+                settle();
+                assertThat(readable()).isLessThanOrEqualTo(3);
+                assertThat(health().held()).isEmpty();
+            }
+        });
+    }
+
+    @Test
+    void anAcceptanceWithoutReadableConfigsLeavesNoDroppedPolicyForTheFailover() {
+        simulate(1, Map.of("retention.ms", "30000"), () -> {
+            change(COMPACT);
+            world.source.configsError = Errors.TOPIC_AUTHORIZATION_FAILED;
+            ok(world.operator.recover("t0", Permit.ACCEPT_CONFIG));
+            settle();
+            ok(world.operator.stop("t0"));
+            overwriteKeys();
+            assertThat(readable()).isEqualTo(30);
+        });
+    }
+
     /** Writes the keys of the mirrored records again, in segments of their own. */
     private void overwriteKeys() {
         for (int i = 0; i < 4; i++) {

@@ -160,7 +160,7 @@ public final class ConfigRules {
     }
 
     /** Negative is without bound; what is no number is judged elsewhere. */
-    private static long bound(String value) {
+    static long bound(String value) {
         try {
             long number = value == null ? -1 : Long.parseLong(value.trim());
             return number < 0 ? Long.MAX_VALUE : number;
@@ -169,7 +169,7 @@ public final class ConfigRules {
         }
     }
 
-    private static boolean has(String policies, String policy) {
+    static boolean has(String policies, String policy) {
         return policies != null
                 && Arrays.stream(policies.split(",", -1)).map(String::trim).anyMatch(policy::equals);
     }

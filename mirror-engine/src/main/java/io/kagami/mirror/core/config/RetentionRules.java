@@ -28,12 +28,15 @@ public final class RetentionRules {
      */
     public static final String ACCEPTED = "mirror.accepted.configs";
 
+    /** Marker: the source's {@code cleanup.policy}, if {@link SourcePolicy} cannot infer it. It is stored from format version 10. */
+    public static final String SOURCE_POLICY = "mirror.source.cleanup.policy";
+
     /** The internal topic configs, which are never synced. */
     public static final Set<String> MARKERS =
-            Set.of(PLACEHOLDERS, START_HELD, COMPACTION_HELD, ACCEPTED, StartOffsets.CONFIG);
+            Set.of(PLACEHOLDERS, START_HELD, COMPACTION_HELD, ACCEPTED, SOURCE_POLICY, StartOffsets.CONFIG);
 
     /** The markers that DescribeConfigs omits, so that no tool takes them for a drift of the topic's configs. */
-    public static final Set<String> HIDDEN_MARKERS = Set.of(COMPACTION_HELD, ACCEPTED);
+    public static final Set<String> HIDDEN_MARKERS = Set.of(COMPACTION_HELD, ACCEPTED, SOURCE_POLICY);
 
     static final String POLICY = "cleanup.policy";
     private static final String RETENTION_MS = "retention.ms";

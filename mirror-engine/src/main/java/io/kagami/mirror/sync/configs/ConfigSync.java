@@ -9,6 +9,7 @@ import io.kagami.mirror.core.config.EffectiveConfigs;
 import io.kagami.mirror.core.config.HeldRecords;
 import io.kagami.mirror.core.config.Offloading;
 import io.kagami.mirror.core.config.RetentionRules;
+import io.kagami.mirror.core.config.SourcePolicy;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -55,6 +56,8 @@ public final class ConfigSync {
     private static final int FEW_TOPICS = 20;
 
     private static final String HELD = "CONFIG_HELD";
+    private static final List<StatusCode> HELD_CODES =
+            List.of(StatusCode.CONFIG_HELD, StatusCode.HELD_AFTER_STOP, StatusCode.POLICY_SUSPENDED);
 
     private final MirrorContext mirror;
 
@@ -220,6 +223,9 @@ public final class ConfigSync {
         if (!active && inputs.marked().any()) {
             differences.add(inputs.marked().afterStop());
         }
+        if (!active) {
+            SourcePolicy.suspension(destination).ifPresent(differences::add);
+        }
         return differences.stream().map(notice -> notice.map(Printable::text)).toList();
     }
 
@@ -261,6 +267,17 @@ public final class ConfigSync {
                 .filter(change -> change.action() == Action.HELD)
                 .count();
         return Math.max((int) held, inputs.marked().any() ? 1 : 0);
+    }
+
+    /** A stopped topic grows until its hold has ended and it has a policy. */
+    private boolean growsAfterStop(String topic) {
+        DestinationConfigs destination = destination(topic);
+        return HeldRecords.marked(destination).any()
+                || SourcePolicy.suspension(destination).isPresent();
+    }
+
+    private boolean storesSourcePolicy() {
+        return mirror.cluster().supports(Feature.SOURCE_POLICY);
     }
 
     boolean isStartHeld(String topic) {
@@ -431,12 +448,15 @@ public final class ConfigSync {
                     new HashMap<>(mirror.offloadOverrides(topic, destination.overrides(), Optional.ofNullable(read)));
             if (read == null) {
                 changes.putAll(configs.last(topic).isEmpty() ? placeholders(destination) : Map.of());
+                changes.putAll(accept ? SourcePolicy.onRelease(destination, storesSourcePolicy()) : Map.of());
             } else if (!restoring || restored.remove(topic) || byOperator) {
                 changes.putAll(changesByInputs.computeIfAbsent(
                         new Comparison(destination.overrides(), read, restoring, accept), this::changes));
             } else if (!accept) {
                 // Until its logs are aligned, a restore needs the cleanup policy under which they were written.
-                changes.putAll(markers(destination.baseline(true), read));
+                Map<String, String> wanted = new HashMap<>(destination.overrides());
+                wanted.putAll(markers(destination.baseline(true), read));
+                changes.putAll(destination.changesTo(withSourcePolicy(wanted, read)));
             }
             if (accept) {
                 changes.putAll(release(topic, new HeldRecords(true, true)));
@@ -468,7 +488,17 @@ public final class ConfigSync {
             } else {
                 wanted.putAll(markers(destination.baseline(true), inputs.source()));
             }
-            return destination.changesTo(wanted);
+            wanted.remove(RetentionRules.SOURCE_POLICY);
+            return destination.changesTo(inputs.accept() ? wanted : withSourcePolicy(wanted, inputs.source()));
+        }
+
+        /** The source may be gone when the hold ends. */
+        private Map<String, String> withSourcePolicy(Map<String, String> overrides, EffectiveConfigs read) {
+            String policy =
+                    storesSourcePolicy() ? SourcePolicy.toStore(mirror.destinationConfigs(overrides), read) : null;
+            Map<String, String> all = new HashMap<>(overrides);
+            all.compute(RetentionRules.SOURCE_POLICY, (key, before) -> policy);
+            return all;
         }
 
         /** The source can remove records and revert its change before the next read, so a held change is marked at once. */
@@ -564,12 +594,11 @@ public final class ConfigSync {
                     (count > 0 ? heldFirst : others).add(topic);
                 }
             }
-            // A stopped topic grows for as long as its hold lasts, so its alert must not end.
+            // The alert of a stopped topic must not end while it grows.
             for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
-                if (topic.role().isStopped()
-                        && HeldRecords.marked(destination(topic.name())).any()) {
+                if (topic.role().isStopped() && growsAfterStop(topic.name())) {
                     held++;
-                    reverted++;
+                    reverted += HeldRecords.marked(destination(topic.name())).any() ? 1 : 0;
                     heldFirst.add(topic.name());
                 }
             }
@@ -599,8 +628,7 @@ public final class ConfigSync {
         return differences(
                 topics.stream()
                         .map(LocalTopic::name)
-                        .filter(topic -> isActive(topic)
-                                || HeldRecords.marked(destination(topic)).any())
+                        .filter(topic -> isActive(topic) || growsAfterStop(topic))
                         .toList(),
                 NOTES_MAX);
     }
@@ -627,8 +655,6 @@ public final class ConfigSync {
     /** The config differences while anything is held, also if the round has failed. */
     public List<Notice> heldNotices() {
         List<Notice> notes = timer.last().notes();
-        return notes.stream().anyMatch(note -> note.is(StatusCode.CONFIG_HELD) || note.is(StatusCode.HELD_AFTER_STOP))
-                ? notes
-                : List.of();
+        return notes.stream().anyMatch(note -> HELD_CODES.stream().anyMatch(note::is)) ? notes : List.of();
     }
 }
