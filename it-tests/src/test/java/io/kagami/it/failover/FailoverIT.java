@@ -97,6 +97,7 @@ class FailoverIT {
                     TOPIC,
                     1,
                     Map.of("segment.bytes", "1048576", "retention.ms", "86400000", "min.insync.replicas", "1"));
+            Fill.one(source.bootstrap(), TOPIC);
             kagami.createMirror("m", source.bootstrap());
             kagami.startTopics("m", TOPIC);
             Eventually.succeeds(PATIENCE, () -> assertThat(overrides(kagami.bootstrap()))

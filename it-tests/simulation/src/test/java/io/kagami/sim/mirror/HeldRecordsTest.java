@@ -182,6 +182,46 @@ class HeldRecordsTest extends PartitionScenarios {
         });
     }
 
+    /** The records of a non-empty topic have distinct keys. */
+    @ParameterizedTest
+    @CsvSource({
+        "cleanup.policy, compact, 0, true",
+        "retention.ms, 1000, 0, true",
+        "cleanup.policy, compact, 5, true",
+        "retention.bytes, 1000000, 5, true",
+        "retention.bytes, 100, 5, false",
+        "retention.ms, 900000, 5, false"
+    })
+    void aChangeThatWouldRemoveNoPresentRecordAppliesAtOnce(String key, String value, int batches, boolean applies) {
+        simulate(() -> {
+            original = Map.of(key, value);
+            world.source.holes = 0;
+            mirror(batches);
+            settle();
+            world.source.configs.put("t0", original);
+            settle();
+            if (applies) {
+                assertNotHeld();
+            } else {
+                assertThat(health().held()).anyMatch(notice -> notice.is(StatusCode.CONFIG_HELD));
+            }
+        });
+    }
+
+    @Test
+    void recordsThatAreNotCopiedYetCountAsPresent() {
+        simulate(() -> {
+            original = Map.of();
+            mirror(0);
+            settle();
+            source.delayMs = 60_000;
+            append(10);
+            change(COMPACT);
+            assertThat(copy().end()).isZero();
+            assertThat(health().held()).anyMatch(notice -> notice.is(StatusCode.CONFIG_HELD));
+        });
+    }
+
     @Test
     void aHeldPolicyDoesNotExpireWhatTheSourceNowKeeps() {
         simulate(1, Map.of("retention.ms", "40000"), () -> {

@@ -29,6 +29,8 @@ class UndoTest {
         world.source.holes = 0;
         world.mirrorTopic();
         long offset = world.log(0).end;
+        // Compaction removes a record without a key.
+        world.log(0).appendLarge(10);
         world.source.produce(world.log(0), 150);
         world.commitOnTarget(GROUP, offset);
         world.mirror.awaitEqual();

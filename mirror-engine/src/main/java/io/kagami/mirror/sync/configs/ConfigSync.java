@@ -43,8 +43,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Syncs the effective configs of mirror topics key by key, and names what still differs. Changes that may remove records are held until an
- * operator accepts them. Used on the mirror's loop only.
+ * Syncs the effective configs of mirror topics key by key, and names what still differs. Changes that would remove present records are held
+ * until an operator accepts them. Used on the mirror's loop only.
  */
 public final class ConfigSync {
     private static final Logger LOG = LoggerFactory.getLogger(ConfigSync.class);
@@ -96,9 +96,11 @@ public final class ConfigSync {
     private boolean coordinating;
 
     private final HoldReview review;
+    private final HarmlessChanges harmless;
 
     public ConfigSync(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders) {
         this.review = new HoldReview(mirror, source, leaders);
+        this.harmless = new HarmlessChanges(mirror, source, leaders);
         this.mirror = mirror;
 
         this.configs = new SourceConfigs(mirror, source);
@@ -370,7 +372,39 @@ public final class ConfigSync {
 
         private void onRead(SourceConfigs.Found found) {
             troubles.addAll(found.problems());
-            alterEach(toRead, topic -> decide(topic, found.configs().get(topic)), () -> endEmptyHolds(found));
+            alterEach(toRead, topic -> decide(topic, found.configs().get(topic)), () -> acceptHarmless(found));
+        }
+
+        /** The changes are held and marked by now, so a slow or failed review loses nothing. */
+        private void acceptHarmless(SourceConfigs.Found found) {
+            Map<String, EffectiveConfigs> held = new TreeMap<>();
+            Map<Inputs, Boolean> known = new HashMap<>();
+            found.configs().forEach((topic, read) -> {
+                if (mayAccept(topic) && known.computeIfAbsent(inputs(topic), this::holdsChange)) {
+                    held.put(topic, read);
+                }
+            });
+            harmless.find(
+                    held,
+                    names -> alterEach(
+                            names,
+                            topic -> mayAccept(topic) ? acceptance(topic, held.get(topic)) : Map.of(),
+                            () -> endEmptyHolds(found)));
+        }
+
+        private boolean mayAccept(String topic) {
+            return coordinating && isActive(topic) && !mirror.isRestoring(topic);
+        }
+
+        private boolean holdsChange(Inputs inputs) {
+            return heldByChanges(baseline(inputs), inputs.source()).any();
+        }
+
+        private Map<String, String> acceptance(String topic, EffectiveConfigs read) {
+            Map<String, String> changes =
+                    new HashMap<>(changes(new Comparison(destination(topic).overrides(), read, false, true)));
+            changes.putAll(release(topic, new HeldRecords(true, true)));
+            return changes;
         }
 
         private void endEmptyHolds(SourceConfigs.Found found) {
