@@ -26,6 +26,7 @@ import io.kagami.mirror.config.admission.ConfigAdmission;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.config.Offloading;
 import io.kagami.mirror.core.config.RetentionRules;
+import io.kagami.mirror.core.config.SubstituteConfigs;
 import io.kagami.protocol.MirrorResource;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.platform.Tasks;
@@ -39,6 +40,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
@@ -214,9 +216,11 @@ final class AlterConfigsHandler {
         }
         Optional<StoppedTopicConfigs> stopped = stopped(topic);
         // A replacement repeats every override, so only another value is a choice.
-        String policy = changes.get(TopicConfig.CLEANUP_POLICY_CONFIG);
-        boolean choosesPolicy =
-                policy != null && (asked.oneByOne() || !policy.equals(now.get(TopicConfig.CLEANUP_POLICY_CONFIG)));
+        Predicate<String> chosen = key ->
+                changes.containsKey(key) && (asked.oneByOne() || !Objects.equals(changes.get(key), now.get(key)));
+        boolean choosesPolicy = chosen.test(TopicConfig.CLEANUP_POLICY_CONFIG)
+                && changes.get(TopicConfig.CLEANUP_POLICY_CONFIG) != null;
+        changes.putAll(SubstituteConfigs.without(now, chosen));
         Map<String, String> stored =
                 stopped.map(rules -> rules.complete(changes, choosesPolicy)).orElse(changes);
         Refusal note = stopped.filter(rules -> !choosesPolicy)

@@ -271,6 +271,12 @@ public enum TopicKey {
             null,
             any(ConfigDef.Type.STRING),
             "Set by a mirror: the source's cleanup.policy, which limits the policy that runs when a hold ends."),
+    MIRROR_SUBSTITUTES(
+            RetentionRules.SUBSTITUTES,
+            null,
+            null,
+            any(ConfigDef.Type.STRING),
+            "Set by a mirror: the overrides that keep a broker default from removing more than the source does."),
     MIRROR_START_OFFSETS(
             StartOffsets.CONFIG,
             null,

@@ -57,7 +57,9 @@ public enum Feature {
     /** The names of the source topics that a mirror could not start are stored. */
     MISSING_TOPICS(8),
     /** A held topic stores the cleanup policy of its source. */
-    SOURCE_POLICY(8);
+    SOURCE_POLICY(8),
+    /** A topic lists the overrides that stand in for the broker defaults of excluded keys. */
+    SUBSTITUTE_CONFIGS(8);
 
     private final int metadataVersion;
 

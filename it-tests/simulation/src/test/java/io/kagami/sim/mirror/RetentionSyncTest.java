@@ -21,6 +21,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Topic configs and retention, with the default refresh interval of 60 s, so that no scenario can rely on a periodic sync. */
@@ -109,6 +110,42 @@ class RetentionSyncTest extends PartitionScenarios {
             assertThat(deletesOldRecord()).isFalse();
             world.setTopicConfig("t0", RETENTION, Long.toString(2 * HOUR_MS));
             world.await("the deletion", () -> copy().start() == source.end);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"retention.ms, -1", "cleanup.policy, compact"})
+    void theDefaultOfAnExcludedKeyDeletesNothingAfterAFailover(String key, String value) {
+        simulate(() -> {
+            world.source.defaults.put(key, value);
+            world.configs.put("topic.properties.exclude", key);
+            begin(0);
+            assertThat(deletesOldRecord()).isFalse();
+            world.source.stopAll();
+            restart();
+            stop();
+            world.applications.alterConfig(ConfigResource.Type.TOPIC, "t0", "segment.ms", "1000");
+            world.run(SETTLE_MS);
+            world.applications.produce("t0", 0);
+            world.run(SETTLE_MS);
+            assertThat(copy().start()).isZero();
+        });
+    }
+
+    @Test
+    void aSubstituteIsNoOwnRetentionUntilAClientSetsIt() {
+        simulate(() -> {
+            world.source.defaults.put(RETENTION, "-1");
+            world.configs.put("topic.properties.exclude", "retention.*");
+            begin(5);
+            deleteAllOnSource();
+            long start = source.end;
+            assertThat(copy().start()).isEqualTo(start);
+            world.setTopicConfig("t0", RETENTION, "-1");
+            produce(5);
+            world.run(SETTLE_MS);
+            deleteAllOnSource();
+            assertThat(copy().start()).isEqualTo(start);
         });
     }
 

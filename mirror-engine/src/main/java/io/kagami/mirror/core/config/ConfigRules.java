@@ -18,8 +18,8 @@ public final class ConfigRules {
     public static final String UNCLEAN_ELECTION_ALIAS = "mirror.support.unclean.leader.election";
 
     private static final String CLEANUP = "cleanup.policy";
-    private static final String DELETE = "delete";
-    private static final String COMPACT = "compact";
+    static final String DELETE = "delete";
+    static final String COMPACT = "compact";
     private static final String MIN_LAG = "min.compaction.lag.ms";
     private static final String MAX_LAG = "max.compaction.lag.ms";
     private static final List<String> RETENTION_LIMITS = List.of("retention.ms", "retention.bytes");
@@ -167,6 +167,11 @@ public final class ConfigRules {
         } catch (NumberFormatException e) {
             return Long.MAX_VALUE;
         }
+    }
+
+    /** The rules of a {@code cleanup.policy}, in a fixed order. */
+    static List<String> rules(String policy) {
+        return Stream.of(COMPACT, DELETE).filter(rule -> has(policy, rule)).toList();
     }
 
     static boolean has(String policies, String policy) {

@@ -31,12 +31,15 @@ public final class RetentionRules {
     /** Marker: the source's {@code cleanup.policy}, if {@link SourcePolicy} cannot infer it. It is stored from format version 10. */
     public static final String SOURCE_POLICY = "mirror.source.cleanup.policy";
 
+    /** Marker: lists the overrides that are {@link SubstituteConfigs}. It is stored from format version 10. */
+    public static final String SUBSTITUTES = "mirror.substitute.configs";
+
     /** The internal topic configs, which are never synced. */
-    public static final Set<String> MARKERS =
-            Set.of(PLACEHOLDERS, START_HELD, COMPACTION_HELD, ACCEPTED, SOURCE_POLICY, StartOffsets.CONFIG);
+    public static final Set<String> MARKERS = Set.of(
+            PLACEHOLDERS, START_HELD, COMPACTION_HELD, ACCEPTED, SOURCE_POLICY, SUBSTITUTES, StartOffsets.CONFIG);
 
     /** The markers that DescribeConfigs omits, so that no tool takes them for a drift of the topic's configs. */
-    public static final Set<String> HIDDEN_MARKERS = Set.of(COMPACTION_HELD, ACCEPTED, SOURCE_POLICY);
+    public static final Set<String> HIDDEN_MARKERS = Set.of(COMPACTION_HELD, ACCEPTED, SOURCE_POLICY, SUBSTITUTES);
 
     static final String POLICY = "cleanup.policy";
     private static final String RETENTION_MS = "retention.ms";
@@ -89,7 +92,9 @@ public final class RetentionRules {
     }
 
     private static boolean isOwn(DestinationConfigs topic, String key) {
-        return topic.overrides().containsKey(key) && topic.excluded().test(key);
+        return topic.overrides().containsKey(key)
+                && topic.excluded().test(key)
+                && !SubstituteConfigs.of(topic.overrides()).contains(key);
     }
 
     /** A held policy does not run if the source has dropped it, because it would remove records that the source keeps. */

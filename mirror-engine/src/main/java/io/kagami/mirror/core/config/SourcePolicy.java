@@ -1,5 +1,8 @@
 package io.kagami.mirror.core.config;
 
+import static io.kagami.mirror.core.config.ConfigRules.COMPACT;
+import static io.kagami.mirror.core.config.ConfigRules.DELETE;
+import static io.kagami.mirror.core.config.ConfigRules.rules;
 import static io.kagami.mirror.core.config.RetentionRules.POLICY;
 import static io.kagami.mirror.core.config.RetentionRules.SOURCE_POLICY;
 
@@ -8,7 +11,6 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * A held topic keeps its previous {@code cleanup.policy}, which the source may have replaced. If the hold ends without the source's configs being
@@ -16,9 +18,6 @@ import java.util.stream.Stream;
  * this, because a sync applies every longer retention and delay at once.
  */
 public final class SourcePolicy {
-    private static final String DELETE = "delete";
-    private static final String COMPACT = "compact";
-
     private SourcePolicy() {}
 
     /**
@@ -72,11 +71,5 @@ public final class SourcePolicy {
             return List.of(COMPACT);
         }
         return held.deleted() && !own.contains(DELETE) ? List.of(DELETE) : own;
-    }
-
-    private static List<String> rules(String policy) {
-        return Stream.of(COMPACT, DELETE)
-                .filter(rule -> ConfigRules.has(policy, rule))
-                .toList();
     }
 }

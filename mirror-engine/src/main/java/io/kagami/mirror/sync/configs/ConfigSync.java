@@ -10,6 +10,7 @@ import io.kagami.mirror.core.config.HeldRecords;
 import io.kagami.mirror.core.config.Offloading;
 import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.core.config.SourcePolicy;
+import io.kagami.mirror.core.config.SubstituteConfigs;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -511,8 +512,11 @@ public final class ConfigSync {
         private Map<String, String> changes(Comparison inputs) {
             DestinationConfigs destination = mirror.destinationConfigs(inputs.overrides());
             DestinationConfigs baseline = destination.baseline(inputs.restoring());
+            DestinationConfigs synced = baseline.synced(inputs.source(), inputs.accept());
             Map<String, String> wanted = new HashMap<>(
-                    baseline.synced(inputs.source(), inputs.accept()).overrides());
+                    mirror.cluster().supports(Feature.SUBSTITUTE_CONFIGS)
+                            ? SubstituteConfigs.synced(synced, inputs.source())
+                            : synced.overrides());
             wanted.remove(RetentionRules.PLACEHOLDERS);
             // An operator has ended these holds while the topic was stopped.
             wanted.remove(RetentionRules.START_HELD, "false");
