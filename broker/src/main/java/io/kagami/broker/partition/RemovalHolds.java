@@ -6,8 +6,8 @@ import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.LogUpkeep.Phases;
 import io.kagami.log.core.Hold;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.StreamsTopics;
 import io.kagami.mirror.core.config.HeldRecords;
-import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.core.cut.CutHold;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -67,7 +67,7 @@ final class RemovalHolds {
 
     /** Kafka Streams must be able to purge, and an operator to free a full disk. */
     HeldRecords heldFromClients(LocalPartition partition) {
-        return RetentionRules.isRepartitionTopic(partition.topic()) || partition.needsSpace()
+        return StreamsTopics.isRepartition(partition.topic()) || partition.needsSpace()
                 ? HeldRecords.NONE
                 : heldAfterStop(partition);
     }

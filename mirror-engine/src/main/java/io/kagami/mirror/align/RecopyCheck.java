@@ -12,7 +12,6 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.align.DivergenceFinder.Found;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.config.DestinationConfigs;
-import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.core.config.SourceRetention;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalPartitions.Position;
@@ -134,19 +133,21 @@ final class RecopyCheck {
         long end = Math.min(
                 log.stop().endOffset(),
                 Math.min(log.at().startOffset(), log.common().sourceStart()));
-        if (from == null
-                || from >= end
-                || RetentionRules.isRepartitionTopic(log.id().topic())) {
+        if (from == null || from >= end) {
             then.accept(Optional.empty());
             return;
         }
         Optional<TruncationPreview.Recopy> lost =
                 Optional.of(new TruncationPreview.Recopy(log.id().partition(), RecopyReason.LOST, from, end));
+        DeletionCheck.Deletion deletion = new DeletionCheck.Deletion(log.id(), from, end, -1);
         retention.afterRestore(
                 log.id().topic(),
                 restored -> mirror.onLoop(
-                        Flow.attempt(() ->
-                                wouldBeDeleted(log, new DeletionCheck.Deletion(log.id(), from, end, -1), restored)),
+                        Flow.attempt(() -> deletions
+                                .isPurgedByStreams(deletion)
+                                .thenCompose(purged -> purged
+                                        ? CompletableFuture.completedFuture(true)
+                                        : wouldBeDeleted(log, deletion, restored))),
                         deleted -> then.accept(deleted ? Optional.empty() : lost),
                         failure -> failed.accept("the deleted records cannot be checked: " + Texts.reason(failure))),
                 failed);

@@ -7,9 +7,9 @@ import io.kagami.log.core.Removal;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.StreamsTopics;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.align.Salvaged;
-import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.core.config.SourceRetention;
 import io.kagami.mirror.leader.CurrentOffsets.Groups;
 import io.kagami.mirror.loop.Flow;
@@ -93,6 +93,18 @@ public final class DeletionReview implements DeletionCheck {
                 .thenApply(groups -> groups.complete() && groups.consumedOffset() >= deletion.endOffset());
     }
 
+    @Override
+    public CompletionStage<Boolean> isPurgedByStreams(Deletion deletion) {
+        String topic = deletion.id().topic();
+        if (!StreamsTopics.isRepartition(topic)) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return offsets.of(deletion.id().at(), deletion.startOffset(), true)
+                .thenApply(groups -> groups.offsets().isEmpty()
+                        || groups.offsets().keySet().stream()
+                                .anyMatch(group -> StreamsTopics.isRepartitionOf(group, topic)));
+    }
+
     private final class Review {
         private final MirrorPartition id;
         private final long startOffset;
@@ -139,7 +151,7 @@ public final class DeletionReview implements DeletionCheck {
         }
 
         private boolean isRepartitionTopic() {
-            return RetentionRules.isRepartitionTopic(id.topic());
+            return StreamsTopics.isRepartition(id.topic());
         }
 
         private CompletableFuture<Optional<Mistake>> readGroups(boolean listed) {
@@ -166,10 +178,9 @@ public final class DeletionReview implements DeletionCheck {
 
         /** Only its application reads a repartition topic, so another group's old offset does not count. */
         private boolean isPurgeByStreams(Groups groups) {
-            return isRepartitionTopic()
-                    && groups.offsets().entrySet().stream()
-                            .anyMatch(group ->
-                                    id.topic().startsWith(group.getKey() + "-") && group.getValue() >= endOffset);
+            return groups.offsets().entrySet().stream()
+                    .anyMatch(group ->
+                            StreamsTopics.isRepartitionOf(group.getKey(), id.topic()) && group.getValue() >= endOffset);
         }
 
         /** Without the source's configs, retention looks like a mistake. An abandoned group then counts once, or it would fill the disk. */

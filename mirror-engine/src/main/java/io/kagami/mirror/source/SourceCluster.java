@@ -2,6 +2,7 @@ package io.kagami.mirror.source;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.StreamsTopics;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.loop.Batcher;
 import io.kagami.mirror.loop.Flow;
@@ -53,9 +54,6 @@ import org.slf4j.LoggerFactory;
 
 /** A mirror's source: its pinned cluster id, its partition leaders, and whether it is reachable. Used on the mirror's loop only. */
 public final class SourceCluster {
-    /** Kafka Streams ends the name of each changelog topic with this. */
-    public static final String CHANGELOG_SUFFIX = "-changelog";
-
     private static final Logger LOG = LoggerFactory.getLogger(SourceCluster.class);
     private static final long REGRESSION_MS = 30_000;
     private static final long SHARED_METADATA_INTERVAL_MS = 100;
@@ -330,7 +328,7 @@ public final class SourceCluster {
 
     private void onListing(ClusterMetadata all, Consumer<ClusterMetadata> ok) {
         listedChangelogs = all.topics().keySet().stream()
-                .filter(name -> name.endsWith(CHANGELOG_SUFFIX))
+                .filter(StreamsTopics::isChangelog)
                 .toList();
         ok.accept(all);
         topics.keySet().stream()

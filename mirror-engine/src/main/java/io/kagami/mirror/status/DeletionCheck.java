@@ -49,6 +49,9 @@ public interface DeletionCheck {
     /** Whether the source has a group, and all groups are known to have passed the deletion on both clusters. It reads no records. */
     CompletionStage<Boolean> isConsumed(Deletion deletion);
 
+    /** Whether the topic has the name of a repartition topic, and its groups, if any are known, include the application of that name. */
+    CompletionStage<Boolean> isPurgedByStreams(Deletion deletion);
+
     /** For handed-over records that are not copied back yet. It saves nothing, and names the groups unless the deletion is ordinary. */
     CompletionStage<Optional<Mistake>> findMistakeInCopyBack(Deletion deletion);
 }

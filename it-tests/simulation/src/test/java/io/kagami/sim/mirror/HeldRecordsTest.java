@@ -599,6 +599,27 @@ class HeldRecordsTest extends PartitionScenarios {
         });
     }
 
+    @ParameterizedTest
+    @CsvSource({"app, false", "another, true"})
+    void aRestoreTakesADeletionForAPurgeOnlyIfTheApplicationReadsTheTopic(String group, boolean lost) {
+        String topic = "app-join-subscription-response-topic";
+        simulate(() -> {
+            world.configs.put("topics.include", topic);
+            source = world.source.create(topic, 1).partitions.get(0);
+            append(10);
+            world.source.groups.commit(group, topic, 0, 3, -1);
+            world.startMirror();
+            world.awaitEqual();
+            settle();
+            ok(world.operator.stop(topic));
+            deleteBefore(new TopicPartition(topic, 0), 12);
+            source.trim(12);
+            assertThat(causes(world.operator.restore(topic, Permit.DRY_RUN)).stream()
+                            .anyMatch(notice -> notice.is(StatusCode.RESTORE_MISSES_RECORDS)))
+                    .isEqualTo(lost);
+        });
+    }
+
     @Test
     void aMistakeThatIsRevertedDuringAPauseIsHeld() {
         simulate(1, Map.of(), () -> {

@@ -19,7 +19,6 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The source deletes records of a partition that has ten. The syncs have their default interval, so the synced offsets are stale. */
 class UnreadDeletionTest extends PartitionScenarios {
@@ -131,9 +130,13 @@ class UnreadDeletionTest extends PartitionScenarios {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void onlyItsApplicationCountsForARepartitionTopic(boolean committed) {
-        topic = GROUP + "-by-key-repartition";
+    @CsvSource({
+        "by-key-repartition, true",
+        "by-key-repartition, false",
+        "KTABLE-FK-JOIN-SUBSCRIPTION-REGISTRATION-0000000006-topic, true"
+    })
+    void onlyItsApplicationCountsForARepartitionTopic(String name, boolean committed) {
+        topic = GROUP + "-" + name;
         simulate(() -> {
             commit(GROUP, 2);
             commit("debug", 1);

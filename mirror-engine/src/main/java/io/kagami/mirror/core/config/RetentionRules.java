@@ -111,11 +111,6 @@ public final class RetentionRules {
                 .allMatch(transition -> CLEANING_KEYS.stream().anyMatch(transition::removes));
     }
 
-    /** Kafka Streams purges such a topic after it has read it. */
-    public static boolean isRepartitionTopic(String topic) {
-        return topic.endsWith("-repartition");
-    }
-
     /** The value of {@link #ACCEPTED} for a topic with these effective values. */
     public static String encodeAccepted(UnaryOperator<String> values) {
         return CLEANING_KEYS.stream()

@@ -3,9 +3,9 @@ package io.kagami.mirror.sync.moves;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.StreamsTopics;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.SyncedOffsets;
-import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.sync.offsets.SyncedGroups;
 import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
@@ -46,7 +46,7 @@ final class ChangelogOwners {
         this.synced = synced;
         for (String topic : names) {
             List<String> rivals = new ArrayList<>();
-            int end = topic.length() - SourceCluster.CHANGELOG_SUFFIX.length();
+            int end = topic.length() - StreamsTopics.CHANGELOG_SUFFIX.length();
             while ((end = topic.lastIndexOf('-', end - 1)) > 0) {
                 String group = topic.substring(0, end);
                 if (groups.contains(group)) {

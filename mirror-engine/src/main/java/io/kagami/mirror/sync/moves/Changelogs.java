@@ -5,7 +5,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.TopicOrigins;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.core.config.RetentionRules;
+import io.kagami.mirror.core.StreamsTopics;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
@@ -126,9 +126,8 @@ public final class Changelogs {
 
     private List<String> inAnyMirror() {
         return mirror.cluster().topicNames().stream()
-                .filter(topic -> topic.endsWith(SourceCluster.CHANGELOG_SUFFIX)
-                        && mirror.cluster().wasCopied(topic)
-                        && !isOfOtherSource(topic))
+                .filter(StreamsTopics::isChangelog)
+                .filter(topic -> mirror.cluster().wasCopied(topic) && !isOfOtherSource(topic))
                 .toList();
     }
 
@@ -212,9 +211,7 @@ public final class Changelogs {
     /** As {@link #verify}, from the last listing, the last fetches and the receipts. It sends nothing to the source. */
     void recall(Set<String> groups, Start start, GroupsAtStop.Kind kind, Consumer<Map<String, String>> done) {
         Set<String> names = names();
-        mirror.topicNames().stream()
-                .filter(topic -> topic.endsWith(SourceCluster.CHANGELOG_SUFFIX))
-                .forEach(names::add);
+        mirror.topicNames().stream().filter(StreamsTopics::isChangelog).forEach(names::add);
         if (kind == GroupsAtStop.Kind.CONSISTENT) {
             // The receipts of one failover can be written in several batches.
             names.removeIf(name -> start.stopped().contains(name)
@@ -257,7 +254,7 @@ public final class Changelogs {
             Map<String, String> all = new TreeMap<>(reasons);
             start.waiting().forEach((group, arrival) -> Optional.ofNullable(ofChangelogs.get(group))
                     .or(() -> arrival.topics().stream()
-                            .filter(topic -> topic.startsWith(group + "-") && RetentionRules.isRepartitionTopic(topic))
+                            .filter(topic -> StreamsTopics.isRepartitionOf(group, topic))
                             .filter(readOnly)
                             .min(Comparator.naturalOrder())
                             .map(topic -> "its repartition topic " + topic + " " + READ_ONLY))
