@@ -145,7 +145,10 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             return;
         }
         Position at = local.get();
-        if (compaction.holdsBack(part, at, from.previousResponseAt())) {
+        boolean complete = part.reached(at.endOffset()) == at.endOffset()
+                && walk.firstOffset() == (part.isWriting() ? requested.offset() : at.endOffset())
+                && walk.nextOffset() - walk.firstOffset() == walk.records();
+        if (compaction.holdsBack(part, at, from.previousResponseAt(), complete)) {
             return;
         }
         boolean empty = at.startOffset() == at.endOffset() && !part.isWriting();
