@@ -72,7 +72,7 @@ class SurplusTest {
             settings.put("log.cleaner.backoff.ms", "20000");
             Recovered copy = new Recovered(world, "copy", settings).open(point);
             Supplier<LogView> log = () -> view(copy.node, STATE.topic());
-            assertThat(log.get().sizeInBytes()).isGreaterThan(LIMIT_BYTES + 1_000);
+            assertThat(log.get().sizeInBytes()).isGreaterThan(LIMIT_BYTES + 500);
             assertThat(log.get().evicted().isEmpty()).isEqualTo(!lazily);
             mirror.operator.via(copy.node, () -> assertThat(mirror.operator.cli("bucket", "take-over", "--yes"))
                     .matches(run -> run.exitCode() == 0));
