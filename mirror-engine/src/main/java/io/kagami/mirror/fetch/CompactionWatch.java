@@ -18,9 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects that a compacted topic was not fetched for longer than the source keeps tombstones. If the source's log then lacks an offset before the
- * partition has caught up, that may have been a tombstone, and the ledger gets an entry before the next append. The time at which each partition
- * was last caught up is stored periodically, so that a restart hides no gap. Used on the mirror's loop only.
+ * Detects that a compacted topic was not fetched for longer than the source keeps tombstones, and records that in the ledger before appending. The time
+ * at which each partition was last caught up is stored periodically, so that a restart hides no gap. Used on the mirror's loop only.
  */
 final class CompactionWatch {
 
@@ -45,8 +44,6 @@ final class CompactionWatch {
         private long storedMs;
         /** Whether a response was checked for a gap since the partition was assigned to its fetcher. */
         private boolean gapChecked;
-        /** Whether the partition is catching up after a gap in time, and the source has had every offset so far. */
-        private boolean catchingUp;
         /** Whether nothing was appended since a gap was written to the ledger. */
         private boolean gapWritten;
         /** Whether the copy began with an empty log and has not caught up yet. */
@@ -104,18 +101,15 @@ final class CompactionWatch {
      * Returns true if the batches must be fetched again after a ledger entry is written.
      *
      * @param previousResponseAt time of the previous response on this connection
-     * @param complete whether the batches continue the log, and have a record for each offset
      */
-    boolean holdsBack(PartitionFetch part, Position at, Moment previousResponseAt, boolean complete) {
+    boolean holdsBack(PartitionFetch part, Position at, Moment previousResponseAt) {
         Moment now = Moment.now(mirror.executor());
         boolean continuous = part.compaction().gapChecked
-                && !part.compaction().catchingUp
                 && now.wallMs() - previousResponseAt.earliestMs(mirror.executor()) < PAUSE_MS;
         if (continuous || !mirror.compacted(part.id().topic())) {
             return false;
         }
         part.compaction().gapChecked = true;
-        part.compaction().catchingUp = false;
         boolean written = part.compaction().gapWritten;
         part.compaction().gapWritten = false; // applies to one response only
         if (at.startOffset() == at.endOffset()) {
@@ -132,10 +126,6 @@ final class CompactionWatch {
         }
         if (written || !since.gap(now.wallMs(), retentionMs(part))) {
             return false; // refetching may outlast the retention, but is no new gap
-        }
-        if (complete) {
-            part.compaction().catchingUp = true;
-            return false;
         }
         declare(part, at, since, now);
         return true;

@@ -145,10 +145,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             return;
         }
         Position at = local.get();
-        boolean complete = part.reached(at.endOffset()) == at.endOffset()
-                && walk.firstOffset() == (part.isWriting() ? requested.offset() : at.endOffset())
-                && walk.nextOffset() - walk.firstOffset() == walk.records();
-        if (compaction.holdsBack(part, at, from.previousResponseAt(), complete)) {
+        if (compaction.holdsBack(part, at, from.previousResponseAt())) {
             return;
         }
         boolean empty = at.startOffset() == at.endOffset() && !part.isWriting();

@@ -32,13 +32,6 @@ class CompactionGapTest extends PartitionScenarios {
         world.run(3000);
     }
 
-    /** The batches follow a hole, which may have been a tombstone. */
-    @Override
-    void produce(int batches) {
-        source.append(1);
-        super.produce(batches - 1);
-    }
-
     private void pause(long ms) {
         ok(world.operator.pause("t0"));
         produce(5);
@@ -100,23 +93,6 @@ class CompactionGapTest extends PartitionScenarios {
             world.source.startAll();
             produce(5);
             assertLedger(1, 0, kept);
-        });
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aLongPauseIsAGapOnlyIfTheSourceLacksAnOffset(boolean hole) {
-        simulate(() -> {
-            begin();
-            ok(world.operator.pause("t0"));
-            // The hole is not in the first response.
-            for (int i = 0; i < 4; i++) {
-                source.appendLarge(700_000);
-            }
-            source.append(hole ? 1 : 0);
-            world.run(LONGER_MS);
-            ok(world.operator.resume("t0"));
-            assertGaps(hole ? 1 : 0);
         });
     }
 
