@@ -144,8 +144,10 @@ class UndoTest {
             long offset = mirror(world);
             if (!revertedUnseen) {
                 world.source.configs.get(TOPIC).put("cleanup.policy", "compact");
+                world.mirror.run(SYNCS_MS);
             }
             assertThat(world.log(0).history.remove(offset)).isNotNull();
+            world.source.configs.get(TOPIC).remove("cleanup.policy");
             if (revertedUnseen) {
                 assertThat(world.operator
                                 .cli("mirrors", "verify", "m", "--topics", TOPIC)
@@ -154,6 +156,23 @@ class UndoTest {
                 assertThat(world.mirror.ledger()).anyMatch(entry -> entry.isFinding() && entry.firstOffset() == offset);
             }
             undo(world, StatusCode.PUSH_RECREATES, offset);
+        });
+    }
+
+    @Test
+    void aHandoverDoesNotReviveThePolicyThatTheSourceHasReplaced() {
+        simulate(world -> {
+            long offset = mirror(world);
+            world.source.configs.get(TOPIC).put("cleanup.policy", "compact");
+            world.log(0).history.remove(offset);
+            world.mirror.run(SYNCS_MS);
+            ok(world.operator.stop(TOPIC));
+            ok(world.operator.push(TOPIC, Permit.RECREATE));
+            assertThat(world.awaitPushed()).isEmpty();
+
+            assertThat(PushWorld.refusal(world.operator.handOver(TOPIC, HANDOVER_MS)))
+                    .contains(StatusCode.HANDOVER_SHORTENS_RETENTION);
+            ok(world.operator.handOver(TOPIC, HANDOVER_MS, Permit.ACCEPT_CONFIG));
         });
     }
 

@@ -3,6 +3,7 @@ package io.kagami.mirror.coordinator.push;
 import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.config.DestinationConfigs;
+import io.kagami.mirror.core.config.SourcePolicy;
 import io.kagami.mirror.core.config.TargetConfigs;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.config.TopicConfig;
 
 /** Finds the records that the target would delete under the configs of a handover. Used on the mirror's loop only. */
 record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic) {
@@ -26,7 +28,10 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
         Map<String, String> destructive = original.destructiveChanges(local);
         boolean hasHistory = topic.push().partitions().stream()
                 .anyMatch(partition -> partition.origin().startOffset() > 0);
-        return hasHistory && !destructive.isEmpty() && !isAccepted()
+        // A hold has kept the replaced policy from running here, and nothing would keep it from running there.
+        boolean revivesPolicy =
+                SourcePolicy.isReplaced(local) && destructive.containsKey(TopicConfig.CLEANUP_POLICY_CONFIG);
+        return (hasHistory || revivesPolicy) && !destructive.isEmpty() && !isAccepted()
                 ? Optional.of(StatusCode.HANDOVER_SHORTENS_RETENTION.of(TargetConfigs.describe(destructive)))
                 : PushResults.naming(StatusCode.HANDOVER_DELETES, original.shorterRetention(local))
                         .findAny();

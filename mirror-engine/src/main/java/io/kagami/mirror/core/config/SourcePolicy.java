@@ -34,14 +34,18 @@ public final class SourcePolicy {
      * @param storesMarker whether every node knows {@link RetentionRules#SOURCE_POLICY}
      */
     public static Map<String, String> onRelease(DestinationConfigs topic, boolean storesMarker) {
-        List<String> remaining = remaining(topic);
-        if (remaining.equals(rules(topic.value(POLICY)))) {
+        if (!isReplaced(topic)) {
             return Map.of();
         }
-        String policy = String.join(",", remaining);
+        String policy = String.join(",", remaining(topic));
         return storesMarker
                 ? Map.of(POLICY, policy, SOURCE_POLICY, String.join(",", of(topic)))
                 : Map.of(POLICY, policy);
+    }
+
+    /** Whether the topic is held, and its policy has a rule that the source has dropped. */
+    public static boolean isReplaced(DestinationConfigs topic) {
+        return !remaining(topic).equals(rules(topic.value(POLICY)));
     }
 
     /** Present if the end of a hold leaves the topic without a policy, or has left it so. */
