@@ -6,14 +6,10 @@ import io.kagami.broker.bucket.format.PointState;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.metadata.core.BucketHead;
-import io.kagami.broker.metadata.core.ChunkRef;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.TopicImage;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -77,8 +73,12 @@ public final class OtherCopy {
         if (cleaned && copy.facts().compactedTo() >= end) {
             return true;
         }
-        Optional<List<ByteBuffer>> last = batchAt(id, head, end - 1);
-        return last.isPresent() && last.equals(batchAt(id, copy, end - 1));
+        try {
+            return reader.lastBatchBelow(id, head, end).equals(reader.lastBatchBelow(id, copy, end));
+        } catch (BucketException e) {
+            e.requireLoss();
+            return false;
+        }
     }
 
     /**
@@ -96,23 +96,5 @@ public final class OtherCopy {
                         .filter(topic -> topic.incarnation() == created)
                         .isPresent())
                 .isPresent();
-    }
-
-    /** The batch with that last offset, if the log has one. The result is empty if an object is lost. */
-    private Optional<List<ByteBuffer>> batchAt(PartitionId id, BucketHead head, long offset) throws BucketException {
-        BucketReader.Layout layout = reader.layout(id, head, offset, offset + 1);
-        List<ByteBuffer> batches = new ArrayList<>();
-        try {
-            for (ChunkRef run : layout.runs()) {
-                for (BucketReader.Piece piece : reader.pieces(id, run)) {
-                    batches.add(reader.read(piece));
-                }
-            }
-        } catch (BucketException e) {
-            e.requireLoss();
-            return Optional.empty();
-        }
-        batches.removeIf(batch -> !batch.hasRemaining());
-        return layout.losses().isEmpty() ? Optional.of(batches) : Optional.empty();
     }
 }
