@@ -126,7 +126,7 @@ final class Recoveries {
                 return;
             }
             cluster.start();
-            cleanUp.run(cluster, random.nextBoolean());
+            cleanUp.run(cluster, random.nextInt(4) > 0);
             world.sleep(mix.historyMs());
             new Drill(mirror, point, cluster, facts).readBack(Invariant.BUCKET_POINT);
         }
