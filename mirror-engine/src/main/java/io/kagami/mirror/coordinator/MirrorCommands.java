@@ -57,13 +57,15 @@ final class MirrorCommands {
 
     /** Realigns FAILED partitions. A topic without any is unchanged, which counts as success. */
     void recover(TopicSelection selected, Set<Permit> permits, CompletableFuture<List<TopicResult>> response) {
-
-        if (!permits.contains(Permit.ACCEPT_CONFIG)) {
+        boolean previewsRecopy = permits.contains(Permit.RECOPY) && permits.contains(Permit.DRY_RUN);
+        if (!permits.contains(Permit.ACCEPT_CONFIG) && !previewsRecopy) {
             recheckAndRecover(selected, permits, response);
             return;
         }
         mirror.onLoop(
-                syncs.previewAcceptance(selected.names()),
+                previewsRecopy
+                        ? new RecopyPreview(mirror, source, leaders).of(selected.topics())
+                        : syncs.previewAcceptance(selected.names()),
                 removals -> Stages.forward(
                         Stages.<List<TopicResult>>of(results -> recheckAndRecover(selected, permits, results))
                                 .thenApply(results -> results.stream()

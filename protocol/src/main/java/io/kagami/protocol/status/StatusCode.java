@@ -755,6 +755,8 @@ public enum StatusCode {
     RESTORE_LEAVES_OUT(
             "not restored, because they failed over more than a day ago and have taken writes: {topics}",
             Remedy.NAME_TO_RESTORE),
+    RECOPY_TRUNCATES(
+            "the recopy truncates {offsets} offsets and replaces any that differ from the source's; the source no longer has up to {missing} of them"),
     RECOVER_LEAVES_OUT(
             "a pattern does not truncate this topic, because it holds records that the source may have removed",
             Remedy.NAME_TO_RECOVER),

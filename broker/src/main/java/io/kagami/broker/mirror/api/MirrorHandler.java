@@ -170,10 +170,12 @@ public final class MirrorHandler {
                 Permit.RECOPY,
                 Permit.ACCEPT_CONFIG,
                 Permit.DRY_RUN);
-        if (permits.contains(Permit.DRY_RUN) && !permits.equals(Set.of(Permit.DRY_RUN, Permit.ACCEPT_CONFIG))) {
+        if (permits.contains(Permit.DRY_RUN)
+                && !permits.equals(Set.of(Permit.DRY_RUN, Permit.ACCEPT_CONFIG))
+                && !permits.equals(Set.of(Permit.DRY_RUN, Permit.RECOPY))) {
             throw new Refused(
                     Errors.INVALID_REQUEST.code(),
-                    "A dry run of recover needs the option accept-config, and no other.");
+                    "A dry run of recover needs the option accept-config or recopy, and no other.");
         }
         // An earlier coordinator would run the command.
         if (permits.contains(Permit.DRY_RUN) && !cluster.image().brokers().supports(Feature.LAST_COPY)) {

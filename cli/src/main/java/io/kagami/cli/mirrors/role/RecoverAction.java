@@ -41,6 +41,10 @@ import picocli.CommandLine.Option;
             "  kagami mirrors recover prod --topics orders --truncate-local"
         })
 public final class RecoverAction extends TopicsAction {
+    private static final String ACCEPT_CONFIG = "accept-config";
+    private static final String RECOPY = "recopy";
+    private static final String NOT_COUNTED = " The records that it removes could not be counted; --dry-run shows why.";
+
     @Mixin
     private TruncationOptions truncation;
 
@@ -51,7 +55,7 @@ public final class RecoverAction extends TopicsAction {
 
     @Option(
             names = "--dry-run",
-            description = "Count the records that --accept-config would remove, and change nothing.")
+            description = "Count what --accept-config or --recopy would remove, and change nothing.")
     private boolean dryRun;
 
     @Mixin
@@ -65,7 +69,7 @@ public final class RecoverAction extends TopicsAction {
     protected List<String> options() {
         List<String> options = truncation.options();
         if (acceptConfig) {
-            options.add("accept-config");
+            options.add(ACCEPT_CONFIG);
         }
         return options;
     }
@@ -75,10 +79,11 @@ public final class RecoverAction extends TopicsAction {
         selection.requireTopics();
         if (dryRun) {
             require(
-                    acceptConfig && truncation.options().isEmpty(),
-                    "--dry-run needs --accept-config, and no option that truncates");
+                    options().equals(List.of(ACCEPT_CONFIG)) || options().equals(List.of(RECOPY)),
+                    "--dry-run needs either --accept-config or --recopy, and no other option that truncates");
             try (Wire wire = connect()) {
-                return MirrorResult.ofTopics(this, mirror, true).print(countRemovals(wire), kind().verb());
+                return MirrorResult.ofTopics(this, mirror, true)
+                        .print(countRemovals(wire, options().get(0)), kind().verb());
             }
         }
         if (!options().isEmpty() && confirmation.isNeeded(this)) {
@@ -87,7 +92,8 @@ public final class RecoverAction extends TopicsAction {
                             .map(option -> "--" + option + ": "
                                     + spec.findOption(option).description()[0])
                             .collect(Collectors.joining(" "))
-                    + (acceptConfig ? removals() : "");
+                    + (acceptConfig ? removals() : "")
+                    + (options().contains(RECOPY) ? recopyRemovals() : "");
             Confirmation.preview(this, Confirmation.PREVIEW_TIME, wire -> wire.describeMirrors(List.of(mirror)))
                     .map(mirrors -> MirrorRows.only(mirrors, selected, false).get(0))
                     .ifPresent(described -> {
@@ -103,31 +109,52 @@ public final class RecoverAction extends TopicsAction {
         return super.run();
     }
 
-    private MirrorResponse countRemovals(Wire wire) {
+    private MirrorResponse countRemovals(Wire wire, String option) {
         return wire.mirrors(
                 PrivateApi.RECOVER_MIRROR_TOPICS,
-                selection.request(mirror, List.of("accept-config", "dry-run")),
+                selection.request(mirror, List.of(option, "dry-run")),
                 MirrorResponse.class);
     }
 
-    /** One sentence with the total of the dry run, which an earlier broker refuses. */
-    private String removals() {
-        Optional<MirrorResponse> response = Confirmation.preview(this, Confirmation.PREVIEW_TIME, this::countRemovals)
-                .filter(found -> found.errorCode() == 0);
-        List<Notice> causes = response.stream()
-                .flatMap(found -> found.topics().stream())
-                .flatMap(topic -> topic.causes().stream())
-                .toList();
-        if (response.isEmpty() || causes.stream().anyMatch(cause -> cause.is(StatusCode.ACCEPT_NOT_COUNTED))) {
-            return " The records that it removes could not be counted; --dry-run shows why.";
-        }
-        long records = causes.stream()
-                .filter(cause -> cause.is(StatusCode.ACCEPT_REMOVES) || cause.is(StatusCode.ACCEPT_REMOVES_AT_MOST))
-                .mapToLong(cause -> Long.parseLong(cause.values().get("records")))
+    /** The causes of all topics in the option's dry run. Empty if it fails, as on an earlier broker. */
+    private Optional<List<Notice>> previewCauses(String option) {
+        return Confirmation.preview(this, Confirmation.PREVIEW_TIME, wire -> countRemovals(wire, option))
+                .filter(response -> response.errorCode() == 0)
+                .map(response -> response.topics().stream()
+                        .flatMap(topic -> topic.causes().stream())
+                        .toList());
+    }
+
+    private static boolean has(List<Notice> causes, StatusCode code) {
+        return causes.stream().anyMatch(cause -> cause.is(code));
+    }
+
+    private static long total(List<Notice> causes, StatusCode code, String value) {
+        return causes.stream()
+                .filter(cause -> cause.is(code))
+                .mapToLong(cause -> Long.parseLong(cause.values().get(value)))
                 .sum();
-        boolean bound = causes.stream().anyMatch(cause -> cause.is(StatusCode.ACCEPT_REMOVES_AT_MOST));
-        return " It removes " + (bound ? "up to " : "") + Numbers.count(records)
-                + " of the present records, possibly without a salvage file.";
+    }
+
+    /** One sentence with the total of the dry run. */
+    private String removals() {
+        return previewCauses(ACCEPT_CONFIG)
+                .filter(causes -> !has(causes, StatusCode.ACCEPT_NOT_COUNTED))
+                .map(causes -> " It removes " + (has(causes, StatusCode.ACCEPT_REMOVES_AT_MOST) ? "up to " : "")
+                        + Numbers.count(total(causes, StatusCode.ACCEPT_REMOVES, "records")
+                                + total(causes, StatusCode.ACCEPT_REMOVES_AT_MOST, "records"))
+                        + " of the present records, possibly without a salvage file.")
+                .orElse(NOT_COUNTED);
+    }
+
+    private String recopyRemovals() {
+        return previewCauses(RECOPY)
+                .filter(causes ->
+                        has(causes, StatusCode.RECOPY_TRUNCATES) && !has(causes, StatusCode.START_NOT_COMPARED))
+                .map(causes -> " It truncates " + Numbers.count(total(causes, StatusCode.RECOPY_TRUNCATES, "offsets"))
+                        + " offsets, of which the source no longer has up to "
+                        + Numbers.count(total(causes, StatusCode.RECOPY_TRUNCATES, "missing")) + ".")
+                .orElse(NOT_COUNTED);
     }
 
     /** Shows the failures and the held configs that the options apply to. */

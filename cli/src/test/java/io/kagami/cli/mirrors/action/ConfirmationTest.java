@@ -161,8 +161,24 @@ class ConfirmationTest {
         assertThat(run("recover m --topics t --accept-config", "n")).isOne();
         assertThat(run("recover m --topics t --accept-config --dry-run", "y")).isZero();
         assertThat(shell.out()).contains("937");
-        assertThat(run("recover m --topics t --recopy --dry-run", "y")).isEqualTo(2);
+        assertThat(run("recover m --topics t --truncate-local --dry-run", "y")).isEqualTo(2);
         assertThat(previews).singleElement().asString().contains("937");
+        assertThat(changes()).isZero();
+    }
+
+    @Test
+    void aRecopyShowsItsCountFirst() {
+        shell.cluster.answers.put(
+                PrivateApi.RECOVER_MIRROR_TOPICS,
+                new MirrorResponse(
+                        (short) 0,
+                        null,
+                        List.of(TopicResult.of("t", Errors.NONE, StatusCode.RECOPY_TRUNCATES.of(958, 937))),
+                        List.of()));
+        assertThat(run("recover m --topics t --recopy", "n")).isOne();
+        assertThat(run("recover m --topics t --recopy --dry-run", "y")).isZero();
+        assertThat(shell.out()).contains("958", "937");
+        assertThat(previews).singleElement().asString().contains("958", "937");
         assertThat(changes()).isZero();
     }
 }

@@ -8,10 +8,12 @@ import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.source.SourceLog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -53,6 +55,34 @@ class RecopyGuardTest {
             assertThat(world.ledger()).hasSize(1);
             ok(world.operator.stop("t1"));
         });
+    }
+
+    @Test
+    void theDryRunCountsTheHeldOffsetsAndChangesNothing() {
+        MirrorWorld.simulate(world -> {
+            world.source.holes = 0;
+            SourceLog log = world.source.create("t1", 1).partitions.get(0);
+            IntStream.range(0, 10).forEach(batch -> log.appendBatch(1, 10));
+            world.startMirror();
+            world.awaitEqual();
+            assertThat(recopyPreview(world)).containsExactly(StatusCode.RECOPY_TRUNCATES.of(10, 0));
+
+            world.source.configs.put("t1", Map.of("retention.ms", "1000"));
+            world.run(10_000);
+            log.trim(7);
+            world.run(5_000);
+            assertThat(recopyPreview(world)).containsExactly(StatusCode.RECOPY_TRUNCATES.of(10, 7));
+            assertThat(world.topic("t1").permits()).isEmpty();
+            assertThat(world.log("t1", 0).start()).isZero();
+
+            world.source.stopAll();
+            assertThat(TargetWorld.codes(recopyPreview(world))).containsExactly(StatusCode.START_NOT_COMPARED);
+        });
+    }
+
+    private static List<Notice> recopyPreview(MirrorWorld world) {
+        return Stops.result(world.operator.recover("t1", Permit.RECOPY, Permit.DRY_RUN), "t1")
+                .causes();
     }
 
     @ParameterizedTest
