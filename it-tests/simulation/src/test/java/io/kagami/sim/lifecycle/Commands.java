@@ -103,7 +103,20 @@ final class Commands {
             case THROTTLE -> note(order, operator.alter(THROTTLE, world.random.nextBoolean() ? null : "300"));
             case KEEP_CUT -> note(order, operator.alter(KEEP_CUT, world.random.nextBoolean() ? null : "true"));
             case APPLY -> apply(anyFilters(order), order.isDryRun());
-            default -> send(order);
+            default -> followHint(order, send(order));
+        }
+    }
+
+    /** After half of the responses, the operator runs any command that they offer. That would cost the pipelines their cut too often. */
+    private void followHint(Order order, MirrorResponse response) {
+        List<Order> offered = response.topics().stream()
+                .filter(result -> LifecycleWorld.TOPICS.contains(result.topic()))
+                .flatMap(result -> result.causes().stream()
+                        .flatMap(cause -> Advice.offered(cause).stream())
+                        .flatMap(advice -> advice.order(order, result.topic()).stream()))
+                .toList();
+        if (!offered.isEmpty() && !order.isDryRun() && world.pipelines == null && world.random.nextBoolean()) {
+            send(Mix.pick(world.random, offered));
         }
     }
 
@@ -132,8 +145,8 @@ final class Commands {
     /** For a command that changes topics. The operator stops the source's applications for a drain. */
     MirrorResponse send(Order order) {
         sourceAudit.onOrder(order);
-        Supplier<MirrorResponse> request =
-                () -> note(order, operator.command(order.command().api, order.request("order-" + ++sent)));
+        Supplier<MirrorResponse> request = () -> note(
+                order, operator.command(order.command().api, order.request(MirrorWorld.MIRROR, "order-" + ++sent)));
         return switch (order.isDryRun() ? Command.CHECK : order.command()) {
             case DRAIN -> traffic.drain(request);
             case CONSISTENT -> cutOrders.watch(request);

@@ -122,6 +122,18 @@ class LifecycleMutantsTest extends MutantSuite {
                     "the source's retention is reported as a mistake",
                     Invariant.SILENT_PURGE,
                     edit("mirror/core/config/SourceRetention", "ms < 0 ?", "true ?")),
+            adviceMutant(
+                    "the advice for a push replaces the topic of another source",
+                    edit(
+                            "mirror/coordinator/push/PushPlan",
+                            "&& (unproven || recreates || target.partitions() > local.partitions())",
+                            "&& false")),
+            adviceMutant(
+                    "the advice to end a hold starts a policy that the source has dropped",
+                    edit(
+                            "mirror/core/config/SourcePolicy",
+                            "if (!isReplaced(topic))",
+                            "if (true || !isReplaced(topic))")),
             bucketMutant(
                     "a backup marks the internal topics last",
                     Invariant.BUCKET_POINT,
@@ -164,6 +176,11 @@ class LifecycleMutantsTest extends MutantSuite {
 
     private static Mutant mistakeMutant(String name, Invariant expected, Mutant.Edit... edits) {
         return new Mutant(name, Set.of(expected), seed -> LifecycleSwarm.runMistakes(seed, fate -> {}), List.of(edits));
+    }
+
+    private static Mutant adviceMutant(String name, Mutant.Edit... edits) {
+        return new Mutant(
+                name, Set.of(Invariant.SAFE_ADVICE), seed -> AdviceSwarm.run(seed, reached -> {}), List.of(edits));
     }
 
     private static Mutant bucketMutant(String name, Invariant expected, Mutant.Edit... edits) {

@@ -1,7 +1,6 @@
 package io.kagami.sim.lifecycle;
 
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
-import io.kagami.sim.mirror.MirrorWorld;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -29,6 +28,17 @@ record Order(Command command, List<String> topics, List<String> options, long ti
                 timeoutMs);
     }
 
+    Order on(String topic) {
+        return new Order(command, List.of(topic), options, timeoutMs);
+    }
+
+    /** A recover has a dry run only for these two options. */
+    boolean hasPreview() {
+        return command.hasDryRun()
+                || command == Command.RECOPY
+                || (command == Command.RECOVER && options.contains("accept-config"));
+    }
+
     Order dryRun() {
         return with(DRY_RUN);
     }
@@ -37,9 +47,9 @@ record Order(Command command, List<String> topics, List<String> options, long ti
         return options.contains(DRY_RUN);
     }
 
-    MirrorTopicsRequest request(String operationId) {
+    MirrorTopicsRequest request(String mirror, String operationId) {
         return new MirrorTopicsRequest(
-                        MirrorWorld.MIRROR,
+                        mirror,
                         topics,
                         List.of(),
                         Stream.concat(Stream.ofNullable(command.option), options.stream())

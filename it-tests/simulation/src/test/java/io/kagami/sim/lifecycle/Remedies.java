@@ -66,8 +66,12 @@ final class Remedies {
     }
 
     private List<Notice> failures(String topic) {
-        MirrorDescription description =
-                world.mirror.applications.client.retry(LifecycleWorld.PATIENCE_MS, world.mirror.operator::describe);
+        return failures(
+                world.mirror.applications.client.retry(LifecycleWorld.PATIENCE_MS, world.mirror.operator::describe),
+                topic);
+    }
+
+    static List<Notice> failures(MirrorDescription description, String topic) {
         // A pushed topic is also listed as a stopped one.
         return Stream.concat(description.pushes().stream(), description.topics().stream())
                 .filter(each -> each.topic().equals(topic))
@@ -145,26 +149,11 @@ final class Remedies {
         });
     }
 
-    /** Empty if the notice only asks for patience, or names nothing that this operator can do. */
     private Optional<Order> remedy(Notice notice, Order refused) {
         String topic = refused.topics().get(0);
-        Optional<Order> next = notice.remedy().map(remedy -> switch (remedy) {
-            case RECOVER, RECOVER_OR_STOP, COMPARE_AGAIN, ACCEPT_EPOCH, PUSH_AGAIN -> Order.of(Command.RECOVER, topic);
-            case FOLLOW_SOURCE, REWIND_LOG, DELETE_KEPT_RECORDS -> Order.of(Command.RECOVER, topic, "truncate-local");
-            case TRUNCATE_LOCAL -> refused.with("truncate-local");
-            case FROM_SCRATCH -> refused.with("from-scratch");
-            case FORCE, SPEND_CUT -> refused.with("force");
-            case STOP_TOPIC, REPLACE_TOPIC -> Order.of(Command.FAILOVER, topic);
-            case TAKE_BACK -> Order.of(Command.FAILOVER, topic, "force");
-            case RESUME, RESUME_OR_STOP -> Order.of(Command.RESUME, topic);
-            case RECREATE_TARGET, RESTORE_PUSH_LEADER -> Order.of(Command.RECREATE, topic);
-            case END_PUSH -> Order.of(Command.PUSH_OFF, topic);
-            case END_FORWARDING -> Order.of(Command.FORWARD_OFF, topic);
-            case AWAIT_RESTORE ->
-                refused.command() == Command.FAILOVER ? refused.with("force") : Order.of(Command.RESTORE, topic);
-            case DELETE_TOPIC -> deleteTopic(topic);
-            default -> null;
-        });
+        Optional<Order> next = Advice.unblocking(notice)
+                .flatMap(advice ->
+                        advice == Advice.DELETE_TOPIC ? Optional.of(deleteTopic(topic)) : advice.order(refused, topic));
         next.ifPresent(order -> world.outcomes.accept(Outcome.REMEDY));
         return next;
     }

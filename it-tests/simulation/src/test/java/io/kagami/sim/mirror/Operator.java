@@ -272,12 +272,22 @@ public final class Operator {
 
     /** Runs {@code kagami ARGUMENTS --bootstrap-server ...} in a new process. */
     public CliResult cli(String... arguments) {
+        return cli(machine, arguments);
+    }
+
+    /** Appends the entry's salvage file to its topic, from the node that has the file. */
+    public CliResult produceSalvaged(LedgerEntry entry) {
+        Machine host = world.node(entry.salvaged().broker()).machine();
+        return cli(host, "salvage", "produce", entry.salvaged().path(), "--topic", entry.topic(), "--yes");
+    }
+
+    private CliResult cli(Machine host, String... arguments) {
         String[] line = Stream.concat(
                         Stream.of(arguments), Stream.of("--bootstrap-server", String.join(",", servers())))
                 .toArray(String[]::new);
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        MachineProcess cli = machine.newProcess("cli");
+        MachineProcess cli = host.newProcess("cli");
         int exitCode = cli.call(() -> CliAccess.run(out, err, line));
         cli.kill();
         world.note(cli, String.join(" ", arguments) + " exits with " + exitCode);

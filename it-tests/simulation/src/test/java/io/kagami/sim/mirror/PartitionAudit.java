@@ -74,6 +74,9 @@ final class PartitionAudit {
 
     private boolean permitted;
 
+    /** It stays set, because a log keeps its compacted batches when the policy changes. */
+    private boolean compacted;
+
     /** The ID of the last stop that was to go to a cut. */
     private long consistentStop = -1;
     /** The pushed records are truncated without a trace, and copied back. The push has its own audit of them. */
@@ -122,6 +125,7 @@ final class PartitionAudit {
 
     void check(Sighting now) {
         topic = now.topic();
+        compacted |= topic.configs().getOrDefault("cleanup.policy", "").contains("compact");
         notePermits(topic);
         handoverOffset = handedOverEnd() > 0 ? handedOverEnd() : handoverOffset;
         boolean writable = !topic.partition(number).mirroring().readOnly();
@@ -217,7 +221,7 @@ final class PartitionAudit {
         }
         List<Stored> earlier = seen.getOrDefault(added.base(), List.of());
         boolean known = earlier.stream()
-                .anyMatch(other -> other.records().equals(added.records()) || (compacted() && other.spansSame(added)));
+                .anyMatch(other -> other.records().equals(added.records()) || (compacted && other.spansSame(added)));
         boolean fresh = !known && !restarted;
         Batch origin = origin(added);
         if (isPadding(added)) {
@@ -250,7 +254,7 @@ final class PartitionAudit {
                     Invariant.LEADER_EPOCHS,
                     () -> "gets " + added + " in epoch " + now.replica().leaderEpoch());
         }
-        if (!known || (now.leads() && !compacted())) {
+        if (!known || (now.leads() && !compacted)) {
             checkFollows(now.log(), previous, origin);
         }
         copied.put(added.next(), origin);
@@ -339,7 +343,7 @@ final class PartitionAudit {
     boolean isCopy(Stored batch, Batch candidate) {
         MemoryRecords original = MemoryRecords.readableRecords(ByteBuffer.wrap(candidate.bytes()));
         return original.equals(batch.records())
-                || (compacted()
+                || (compacted
                         && candidate.next() == batch.next()
                         && candidate.epoch() == batch.epoch()
                         && contents(original).containsAll(contents(batch.records())));
@@ -349,10 +353,6 @@ final class PartitionAudit {
         List<List<?>> contents = new ArrayList<>();
         records.records().forEach(row -> contents.add(List.of(row.offset(), new SimpleRecord(row))));
         return contents;
-    }
-
-    private boolean compacted() {
-        return topic.configs().getOrDefault("cleanup.policy", "").contains("compact");
     }
 
     private void checkVisible(Sighting now) {
@@ -398,8 +398,8 @@ final class PartitionAudit {
     private boolean has(ReplicaLog log, Stored batch) {
         Stored there = log.batches().get(batch.base());
         return there == null
-                ? compacted() && batch.next() <= log.end()
-                : there.records().equals(batch.records()) || (compacted() && there.spansSame(batch));
+                ? compacted && batch.next() <= log.end()
+                : there.records().equals(batch.records()) || (compacted && there.spansSame(batch));
     }
 
     private boolean isOwnMarker(Stored batch) {
@@ -433,7 +433,7 @@ final class PartitionAudit {
                 .anyMatch(
                         entry -> entry.firstOffset() <= from && entry.lastOffset() >= last && entry.salvaged() != null);
         boolean markersOnly =
-                gone.stream().allMatch(batch -> isOwnMarker(batch) || (compacted() && isAbortedByStop(batch, gone)));
+                gone.stream().allMatch(batch -> isOwnMarker(batch) || (compacted && isAbortedByStop(batch, gone)));
         require(
                 gap || salvaged,
                 Invariant.NO_UNASKED_TRUNCATION,
@@ -468,7 +468,7 @@ final class PartitionAudit {
 
     /** A restore copies a compacted log anew only above its held records. Returns the end of the batches that it gets again, or 0. */
     private long recopiedEnd(List<Stored> gone) {
-        if (!compacted() || !topic.permits().contains(Permit.RESTORE)) {
+        if (!compacted || !topic.permits().contains(Permit.RESTORE)) {
             return 0;
         }
         List<SourceLog> logs = source.origins(topic.name(), topic.sourceTopicId(), number);

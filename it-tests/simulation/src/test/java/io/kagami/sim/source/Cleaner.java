@@ -48,6 +48,15 @@ public final class Cleaner extends MemoryRecords.RecordFilter {
         }
     }
 
+    /** The log start offset after retention by time, or 0. A negative retention is unlimited. */
+    public static long startByTime(SourceLog log, long nowMs, long retentionMs) {
+        return log.history.values().stream()
+                .takeWhile(batch -> retentionMs >= 0 && batch.decode().maxTimestamp() < nowMs - retentionMs)
+                .mapToLong(SourceLog.Batch::next)
+                .max()
+                .orElse(0);
+    }
+
     /** Removes the batch at the offset, as Kafka does once its tombstones have expired. */
     public static void expire(SourceLog log, long offset) {
         log.rewrite(log.history.get(offset), MemoryRecords.EMPTY);

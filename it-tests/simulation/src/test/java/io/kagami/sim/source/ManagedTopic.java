@@ -142,12 +142,8 @@ public final class ManagedTopic {
     }
 
     private long startByTime() {
-        long keptFromMs = source.env.wallMs() - Long.parseLong(configs().get(RETENTION_MS));
-        return log.history.values().stream()
-                .takeWhile(batch -> batch.decode().maxTimestamp() < keptFromMs)
-                .mapToLong(SourceLog.Batch::next)
-                .max()
-                .orElse(0);
+        return Cleaner.startByTime(
+                log, source.env.wallMs(), Long.parseLong(configs().get(RETENTION_MS)));
     }
 
     private long startBySize() {

@@ -60,8 +60,8 @@ public final class Source {
     public final Map<Integer, SourceBroker> nodes = new TreeMap<>();
     private final World world;
     public final Map<String, Topic> topics = new TreeMap<>();
-    /** Every topic there ever was. */
-    public final Map<Uuid, Topic> known = new LinkedHashMap<>();
+    /** Every topic there ever was, on any source of this world. */
+    public final Map<Uuid, Topic> known;
     /** Overrides by topic. */
     public final Map<String, Map<String, String>> configs = new TreeMap<>();
 
@@ -140,6 +140,11 @@ public final class Source {
 
     /** Starts the brokers, with the ids from 1. The destination's nodes must exist. */
     public Source(World world, int brokers) {
+        this(world, brokers, new LinkedHashMap<>());
+    }
+
+    private Source(World world, int brokers, Map<Uuid, Topic> known) {
+        this.known = known;
         this.world = world;
         this.env = new Environment(world);
         for (int id = 1; id <= brokers; id++) {
@@ -147,6 +152,13 @@ public final class Source {
         }
         links().forEach(each -> each.delay(0, JITTER_MS));
         startAll();
+    }
+
+    /** Starts a further source. The auditor finds its logs by their topic IDs. */
+    public Source newCluster(String id) {
+        Source other = new Source(world, nodes.size(), known);
+        other.clusterId = id;
+        return other;
     }
 
     public String bootstrapServers() {

@@ -329,7 +329,7 @@ public final class SourceLog {
     }
 
     /** Appends one batch that no election drops, and returns its base offset. */
-    long putReplicated(MemoryRecords records) {
+    public long putReplicated(MemoryRecords records) {
         MutableRecordBatch batch = records.batches().iterator().next();
         batch.setLastOffset(end + batch.lastOffset() - batch.baseOffset());
         batch.setPartitionLeaderEpoch(epoch);

@@ -101,6 +101,11 @@ public enum Invariant {
     FRESH_PRODUCER_IDS,
     /** A record that Kagami could serve stays readable, unless accepted configs or an ordinary purge have removed it, or the ledger names it. */
     LAST_COPY,
+    /**
+     * After a step that a notice or a guide offers, a consumer on each cluster gets every record that it got before, and none twice, except for as many as
+     * the preview has counted and those that the source's configs remove. No cluster gets another source's records, configs or group offsets.
+     */
+    SAFE_ADVICE,
     /** The copy of a deleted topic keeps its group offsets, and gets no offset, config or partition of a new topic with its name. */
     OLD_COPY,
     /** Retention and ordinary purges on the source leave no {@code UNREAD_DELETED} entry. */

@@ -1,0 +1,235 @@
+package io.kagami.sim.lifecycle;
+
+import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.config.HeldRecords;
+import io.kagami.sim.client.ReadCommitted;
+import io.kagami.sim.client.Records;
+import io.kagami.sim.mirror.Applications;
+import io.kagami.sim.source.ManagedTopic;
+import io.kagami.sim.world.Invariant;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.utils.Utils;
+
+/**
+ * Compares what the clients of one topic name get on Kagami and on both sources before and after each step, by {@link Invariant#SAFE_ADVICE}.
+ *
+ * <p>A record needs no count if configs that its source has had remove it, unless Kagami was holding it. The preview of a recreate counts nothing, so
+ * the target may lose each record that Kagami or a salvage file has.
+ */
+final class AdviceAudit {
+    /**
+     * What a step has announced for the topic.
+     *
+     * @param counted how many records it may remove on Kagami
+     * @param endsHold whether it gives up the held records
+     * @param recreates whether it deletes the source's topic
+     */
+    record Preview(long counted, boolean endsHold, boolean recreates) {
+        static final Preview NOTHING = counting(0);
+        static final Preview EVERYTHING = counting(Long.MAX_VALUE);
+
+        /** For an event on the source, which Kagami may follow. {@link LastCopyAudit} judges those. */
+        static final Preview FOLLOWS_SOURCE = new Preview(0, true, false);
+
+        static Preview counting(long counted) {
+            return new Preview(counted, false, false);
+        }
+    }
+
+    private record Row(long offset, long timestamp, String key, String value) {
+        @Override
+        public String toString() {
+            return value + "@" + offset;
+        }
+    }
+
+    final String topic;
+
+    /** The site from which Kagami copies the topic. */
+    final Site origin;
+
+    private final LifecycleWorld world;
+    private final Site other;
+    private final TopicPartition partition;
+    private final Applications clients;
+    private final List<?> untouched;
+
+    /** The values of the records that some config of the origin removes. */
+    private final Set<String> expired = new HashSet<>();
+
+    private final Set<String> replaced = new HashSet<>();
+
+    /** The origin's configs when Kagami last followed it. A push changes the present ones. */
+    private Map<String, String> intended;
+
+    private Map<String, String> kagamiConfigs = Map.of();
+    private List<Row> onKagami = List.of();
+    private List<Row> onOrigin = List.of();
+
+    AdviceAudit(LifecycleWorld world, String topic, Site origin, Site other) {
+        this.world = world;
+        this.topic = topic;
+        this.origin = origin;
+        this.other = other;
+        this.partition = new TopicPartition(topic, 0);
+        this.clients = world.mirror.applications;
+        this.untouched = onOtherSite();
+        onSourceChange();
+    }
+
+    private static List<Row> rows(List<Record> records) {
+        return records.stream()
+                .map(record -> new Row(
+                        record.offset(), record.timestamp(), Utils.utf8(record.key()), Utils.utf8(record.value())))
+                .toList();
+    }
+
+    private static Set<String> values(Stream<Row> rows) {
+        return rows.map(Row::value).collect(Collectors.toSet());
+    }
+
+    private List<?> onOtherSite() {
+        return Arrays.asList(
+                rows(other.consume(topic)),
+                other.source.configs.containsKey(topic) ? new TreeMap<>(other.source.configs.get(topic)) : null,
+                other.position(topic));
+    }
+
+    private List<Row> consumeOnKagami() {
+        clients.client.refresh();
+        return rows(clients.client.retry(
+                LifecycleWorld.PATIENCE_MS,
+                () -> clients.records.consume(
+                        partition,
+                        clients.records.offset(partition, Records.EARLIEST, IsolationLevel.READ_COMMITTED),
+                        clients.records.offset(partition, Records.LATEST, IsolationLevel.READ_COMMITTED))));
+    }
+
+    /** Must follow each write, config change or loss that the origin's own users cause, before its cleaner runs. */
+    void onSourceChange() {
+        if (world.role(topic).followsSource()) {
+            intended = origin.target.configs(topic);
+        }
+        onOrigin = rows(origin.consume(topic));
+        markRemovable(onOrigin, onOrigin);
+        markRemovable(onKagami, onKagami);
+    }
+
+    private void markRemovable(List<Row> rows, List<Row> later) {
+        for (Row row : rows) {
+            if (expires(intended, row)) {
+                expired.add(row.value());
+            }
+            if (compacts(intended)
+                    && later.stream()
+                            .anyMatch(next ->
+                                    next.offset() > row.offset() && next.key().equals(row.key()))) {
+                replaced.add(row.value());
+            }
+        }
+    }
+
+    private boolean expires(Map<String, String> configs, Row row) {
+        long retentionMs = Long.parseLong(configs.getOrDefault(ManagedTopic.RETENTION_MS, "604800000"));
+        return configs.getOrDefault(ManagedTopic.POLICY, "delete").contains("delete")
+                && retentionMs >= 0
+                && row.timestamp() + retentionMs <= origin.source.env.wallMs();
+    }
+
+    private static boolean compacts(Map<String, String> configs) {
+        return configs.getOrDefault(ManagedTopic.POLICY, "delete").contains("compact");
+    }
+
+    private boolean isRemovable(Row row, HeldRecords held) {
+        return (expired.contains(row.value()) && (!held.deleted() || expires(kagamiConfigs, row)))
+                || (replaced.contains(row.value()) && (!held.compacted() || compacts(kagamiConfigs)));
+    }
+
+    /** No step may change the unrelated topic with this name. */
+    void checkOtherSite(Object step) {
+        require(step, untouched.equals(onOtherSite()), () -> other + " had " + untouched + " and has " + onOtherSite());
+    }
+
+    /** The step must have taken its effect. Returns how many records it has removed on the strength of its preview. */
+    int check(Object step, Preview preview) {
+        checkOtherSite(step);
+        TopicImage image = world.mirror.topic(topic);
+        List<Row> kagamiNow = image == null ? List.of() : consumeOnKagami();
+        List<Row> originNow = rows(origin.consume(topic));
+        checkRecords(step, "Kagami", kagamiNow);
+        checkRecords(step, origin, originNow);
+        if (image != null) {
+            String committer = clients.position(Site.GROUP, topic, 0).metadata();
+            require(step, !other.mirror.equals(committer), () -> "Kagami has the group's offset of " + other);
+        }
+        markRemovable(onKagami, kagamiNow);
+        markRemovable(onOrigin, originNow);
+        markRemovable(kagamiNow, kagamiNow);
+
+        HeldRecords held = preview.endsHold() ? HeldRecords.NONE : HeldRecords.marked(kagamiConfigs);
+        List<Row> removed = missing(onKagami, values(kagamiNow.stream()), row -> isRemovable(row, held));
+        require(
+                step,
+                removed.size() <= preview.counted(),
+                () -> "Kagami has removed " + removed + ", although the preview counted " + preview.counted()
+                        + ". The topic had " + kagamiConfigs + ", and its source " + intended);
+
+        Set<String> kept = preview.recreates() ? values(Stream.concat(kagamiNow.stream(), salvaged())) : Set.of();
+        List<Row> replacedOnOrigin =
+                missing(onOrigin, values(originNow.stream()), row -> isRemovable(row, HeldRecords.NONE));
+        require(
+                step,
+                kept.containsAll(values(replacedOnOrigin.stream())),
+                () -> origin + " has lost " + replacedOnOrigin + " with " + origin.target.configs(topic));
+
+        if (world.role(topic) == Role.MIRRORED
+                && world.mirror.phase(topic) == Phase.MIRRORING
+                && origin.serves(topic)) {
+            List<Row> lacking =
+                    missing(originNow, values(kagamiNow.stream()), row -> isRemovable(row, HeldRecords.NONE));
+            require(step, lacking.isEmpty(), () -> "Kagami lacks " + lacking + ", which the source keeps");
+        }
+
+        onKagami = kagamiNow;
+        kagamiConfigs = image == null ? Map.of() : image.configs();
+        onSourceChange();
+        return removed.size() + replacedOnOrigin.size();
+    }
+
+    private void checkRecords(Object step, Object cluster, List<Row> rows) {
+        require(
+                step,
+                rows.stream().allMatch(row -> row.value().startsWith(origin.mirror + "-")),
+                () -> cluster + " serves records of " + other + ": " + rows);
+        require(step, values(rows.stream()).size() == rows.size(), () -> cluster + " repeats records: " + rows);
+    }
+
+    private static List<Row> missing(List<Row> before, Set<String> now, Predicate<Row> excused) {
+        return before.stream()
+                .filter(row -> !now.contains(row.value()) && !excused.test(row))
+                .toList();
+    }
+
+    private Stream<Row> salvaged() {
+        return world.mirror.ledger().stream()
+                .filter(entry -> entry.topic().equals(topic) && entry.salvaged() != null)
+                .flatMap(entry -> rows(ReadCommitted.visible(world.simulated.salvaged(entry))).stream());
+    }
+
+    private void require(Object step, boolean holds, Supplier<String> otherwise) {
+        world.require(holds, Invariant.SAFE_ADVICE, () -> "After " + step + ", in " + topic + ": " + otherwise.get());
+    }
+}
