@@ -188,6 +188,9 @@ public final class LifecycleSwarm {
                 .orElseThrow();
         simulated.describe(mix.toString());
         LifecycleWorld world = new LifecycleWorld(simulated, mix, bucketMix.serverSettings(), outcome -> {});
+        // From its next start on, this node's file would shorten the history.
+        simulated.nodes().stream().filter(node -> node.id() == 2).forEach(node -> node.settings()
+                .put("bucket.history.ms", "1000"));
         new LifecycleSwarm(world, brief)
                 .runBucket(new Backups(
                         world.mirror,
