@@ -10,14 +10,20 @@ import io.kagami.mirror.core.cut.CutHold;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 
 /**
  * Lets retention and compaction run on a mirror topic only with limits that its mirror has compared with the source's. The gate is closed after a
  * restart, and from the moment that a changed broker default reaches the log. Thread-safe.
+ *
+ * <p>The source may change its limits, and at once write records that only the new ones keep. So a record also stays until a comparison has begun after
+ * its append.
  */
 public final class CleaningGate {
     private final Map<Uuid, Limits> allowed = new ConcurrentHashMap<>();
+
+    private final Map<Uuid, Ends> ends = new ConcurrentHashMap<>();
 
     /** By mirror and topic. */
     private final Map<String, Map<Uuid, List<CutHold>>> holds = new ConcurrentHashMap<>();
@@ -34,6 +40,23 @@ public final class CleaningGate {
                     compaction.deleteRetentionMs(),
                     compaction.minLagMs());
         }
+    }
+
+    /** The end offsets by partition, when the last comparison ended and when the one before it did. */
+    private record Ends(List<Long> last, List<Long> previous) {}
+
+    /** A comparison has ended, and has thereby covered the records that this node had when the previous one ended. */
+    public void onCompared(Uuid topicId, List<Long> endOffsets) {
+        ends.compute(topicId, (id, known) -> new Ends(endOffsets, known == null ? List.of() : known.last()));
+    }
+
+    /** The offset below which the records are older than the last comparison. */
+    long comparedEnd(Uuid topicId, int partition) {
+        Ends known = ends.get(topicId);
+        if (known == null) {
+            return RemovalHolds.NONE;
+        }
+        return partition < known.previous().size() ? known.previous().get(partition) : 0;
     }
 
     public void allow(Uuid topicId, LogOptions options) {
@@ -79,7 +102,9 @@ public final class CleaningGate {
     /** Forgets the topics that are no longer mirrored. */
     void prune(ClusterImage image) {
         holds.keySet().retainAll(image.mirrors().keySet());
-        allowed.keySet()
-                .removeIf(id -> image.topic(id).filter(TopicImage::mirrored).isEmpty());
+        Predicate<Uuid> ended =
+                id -> image.topic(id).filter(TopicImage::mirrored).isEmpty();
+        allowed.keySet().removeIf(ended);
+        ends.keySet().removeIf(ended);
     }
 }

@@ -42,7 +42,7 @@ final class RemovalHolds {
                 partition.isReadOnly() && !followsSource(partition)
                         ? partition.mirrorWrites().commonEndOffset()
                         : NONE;
-            case CONFIGS -> hasUncomparedLimits(partition) ? partition.view().startOffset() : NONE;
+            case CONFIGS -> mirroredTopic(partition).isPresent() ? comparedEnd(partition) : NONE;
             case CUT_RECORDS -> cut(partition).retentionOffset();
             case BEYOND_CUT -> cut(partition).compactionOffset();
             case CUT_START -> cut(partition).startOffset();
@@ -87,9 +87,15 @@ final class RemovalHolds {
                         .isPresent();
     }
 
-    private boolean hasUncomparedLimits(LocalPartition partition) {
-        return mirroredTopic(partition).isPresent()
-                && !cleaning.allows(partition.topicId(), partition.log().options());
+    /** A full disk does not wait for the next comparison. */
+    private long comparedEnd(LocalPartition partition) {
+        long startOffset = partition.view().startOffset();
+        if (!cleaning.allows(partition.topicId(), partition.log().options())) {
+            return startOffset;
+        }
+        return partition.needsSpace()
+                ? NONE
+                : Math.max(startOffset, cleaning.comparedEnd(partition.topicId(), partition.partition()));
     }
 
     private boolean isStartHeld(Partition partition) {

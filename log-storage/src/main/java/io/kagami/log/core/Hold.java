@@ -6,7 +6,7 @@ public enum Hold {
     UNCOMMITTED,
     /** An alignment may truncate the records that are not known to be common with the source. */
     ALIGNMENT,
-    /** The mirror has not compared the topic's limits with the source's, so the whole log stays. */
+    /** The mirror has not compared the topic's limits with the source's since it has copied these records. */
     CONFIGS,
     /** A failover to the consistent cut reads these records. */
     CUT_RECORDS,

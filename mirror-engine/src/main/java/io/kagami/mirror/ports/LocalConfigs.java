@@ -26,7 +26,7 @@ public interface LocalConfigs {
 
     /**
      * Lets retention and compaction run on a mirror topic for as long as these configs are in effect for it. Before this call, and after a
-     * restart, they remove nothing above the log start offset.
+     * restart, they remove nothing above the log start offset. They remove only records that were appended before the previous call.
      */
     void allowCleaning(String topic, Map<String, String> configs);
 

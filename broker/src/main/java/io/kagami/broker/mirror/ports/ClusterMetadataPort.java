@@ -97,7 +97,7 @@ public final class ClusterMetadataPort implements LocalCluster {
         this.replicationFactor = replicationFactor;
         this.leadership = new ClusterLeadership(cluster);
         this.topicConfigs =
-                new TopicConfigsPort(cluster, topicDefaults, partitions.cleaning(), new TieringRules(cluster, configs));
+                new TopicConfigsPort(cluster, topicDefaults, partitions, new TieringRules(cluster, configs));
         this.acls = acls;
         this.quotas = quotas;
         this.groupConfigs = new GroupConfigsPort(cluster, new GroupConfigs(cluster, configs));

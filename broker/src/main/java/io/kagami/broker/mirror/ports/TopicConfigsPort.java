@@ -6,6 +6,8 @@ import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.ConfigRecord.TopicConfigChanged;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.CleaningGate;
+import io.kagami.broker.partition.Partition;
+import io.kagami.broker.partition.PartitionTable;
 import io.kagami.log.LogOptions;
 import io.kagami.mirror.core.config.Offloading;
 import io.kagami.mirror.core.cut.CutHold;
@@ -17,12 +19,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 
 /** Thread-safe. */
 final class TopicConfigsPort implements LocalConfigs {
     private final Cluster cluster;
     private final Supplier<Map<String, String>> topicDefaults;
+    private final PartitionTable partitions;
     private final CleaningGate cleaning;
     private final TieringRules tiering;
 
@@ -32,11 +36,15 @@ final class TopicConfigsPort implements LocalConfigs {
     private record Parsed(Map<String, String> configs, LogOptions options) {}
 
     TopicConfigsPort(
-            Cluster cluster, Supplier<Map<String, String>> topicDefaults, CleaningGate cleaning, TieringRules tiering) {
+            Cluster cluster,
+            Supplier<Map<String, String>> topicDefaults,
+            PartitionTable partitions,
+            TieringRules tiering) {
         this.tiering = tiering;
         this.cluster = cluster;
         this.topicDefaults = topicDefaults;
-        this.cleaning = cleaning;
+        this.partitions = partitions;
+        this.cleaning = partitions.cleaning();
     }
 
     @Override
@@ -80,7 +88,20 @@ final class TopicConfigsPort implements LocalConfigs {
                 ? last
                 : new Parsed(configs, TopicConfigs.logOptions(configs, Map.of()));
         lastCleaning = parsed;
-        find(topic).ifPresent(local -> cleaning.allow(local.id(), parsed.options()));
+        find(topic).ifPresent(local -> {
+            cleaning.onCompared(local.id(), endOffsets(local));
+            cleaning.allow(local.id(), parsed.options());
+        });
+    }
+
+    private List<Long> endOffsets(TopicImage topic) {
+        return IntStream.range(0, topic.partitions())
+                .mapToObj(number -> partitions
+                        .replica(topic.name(), number)
+                        .filter(Partition::readable)
+                        .map(replica -> replica.view().endOffset())
+                        .orElse(0L))
+                .toList();
     }
 
     @Override

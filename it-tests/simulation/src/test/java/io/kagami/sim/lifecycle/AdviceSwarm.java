@@ -30,7 +30,6 @@ import org.apache.kafka.common.TopicPartition;
  * Kagami copies each name from one of them. Their owners change the cleanup policy and the retention in both directions, and write old timestamps.
  *
  * <p>The steps run one at a time, so that the {@link AdviceAudit} can attribute each difference. The only faults on Kagami are kills.
- * Nothing is written between a config change and its sync, because until then Kagami's retention applies the previous config to new records.
  */
 final class AdviceSwarm {
     private static final int STEPS_WHILE_MIRRORED = 3;
@@ -131,8 +130,9 @@ final class AdviceSwarm {
                 .filter(audit -> world.role(audit.topic).followsSource() && audit.origin.serves(audit.topic))
                 .filter(audit -> random.nextDouble() < changeProbability)
                 .toList();
-        if (!changed.isEmpty()) {
-            changed.forEach(this::reconfigure);
+        changed.forEach(this::reconfigure);
+        // Otherwise the new records arrive before the sync of their topic's config.
+        if (!changed.isEmpty() && random.nextBoolean()) {
             world.mirror.run(SETTLE_MS);
         }
         for (AdviceAudit audit : audits) {

@@ -31,6 +31,9 @@ class RetentionSyncTest extends PartitionScenarios {
     private static final String HOUR = Long.toString(HOUR_MS);
     private static final long SETTLE_MS = 7000;
 
+    /** Retention takes a new record only after a sync that has begun later. */
+    private static final long COMPARED_MS = 2 * 60_000 + SETTLE_MS;
+
     RetentionSyncTest() {
         settings.putAll(Map.of(
                 "mirror.metadata.refresh.interval.ms", "",
@@ -70,7 +73,7 @@ class RetentionSyncTest extends PartitionScenarios {
     /** Mirrors a record that is three hours old, and tells whether the destination's retention deletes it. The log must have no newer one. */
     private boolean deletesOldRecord() {
         source.appendAt(world.source.env.wallMs() - 3 * HOUR_MS);
-        world.run(SETTLE_MS);
+        world.run(COMPARED_MS);
         assertThat(copy().end()).isEqualTo(source.end);
         return copy().start() == source.end;
     }
@@ -99,6 +102,17 @@ class RetentionSyncTest extends PartitionScenarios {
         assertThat(world.phase("t0")).isEqualTo(Phase.MIRRORING);
         assertThat(copy().start()).isZero();
         assertThat(copy().end()).isEqualTo(source.end);
+    }
+
+    @Test
+    void anOldRecordThatFollowsAnUnsyncedChangeStays() {
+        simulate(() -> {
+            begin(0);
+            assertThat(deletesOldRecord()).isTrue();
+
+            world.source.configs.put("t0", Map.of(RETENTION, "-1"));
+            assertThat(deletesOldRecord()).isFalse();
+        });
     }
 
     @Test
