@@ -305,9 +305,9 @@ public enum StatusCode {
                     + " so the end of the hold leaves the topic without a policy, and it grows"),
             Remedy.SET_CONFIGS),
     ACCEPT_REMOVES(
-            "accepting the held changes removes {records} of the present records, possibly without a salvage file"),
+            "accepting the held changes removes {records} of the present records per topic, possibly without a salvage file"),
     ACCEPT_REMOVES_AT_MOST(
-            "accepting the held changes removes up to {records} of the present records, possibly without a salvage file"),
+            "accepting the held changes removes up to {records} of the present records per topic, possibly without a salvage file"),
     ACCEPT_NOT_COUNTED("accepting the held changes removes records that could not be counted: {reason}"),
     CONFIGS_DENIED(
             config("the source's topic configs cannot be read (TOPIC_AUTHORIZATION_FAILED)"),

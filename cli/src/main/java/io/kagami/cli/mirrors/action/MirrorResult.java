@@ -76,7 +76,8 @@ public record MirrorResult(
             (dryRun
                             ? heading(
                                     "Dry run, nothing was changed. ",
-                                    "The command would have " + lowerCase,
+                                    "The command would have "
+                                            + (verb.equals(Change.RECOVER.verb) ? "recovered" : lowerCase),
                                     done.stream()
                                             .filter(topic -> !ChangeScreen.has(topic, StatusCode.NOTHING_TO_STOP))
                                             .toList())

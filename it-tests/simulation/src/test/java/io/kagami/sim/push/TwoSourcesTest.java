@@ -26,12 +26,18 @@ import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two sources have a topic with the same name, and the destination's is the first one's. */
 class TwoSourcesTest {
     private record West(Source source, Operator operator) {
         /** Creates the second source, with records in its own topic of that name, and its mirror. */
         static West start(PushWorld world, String... otherTopics) {
+            return start(world, true, otherTopics);
+        }
+
+        static West start(PushWorld world, boolean discovers, String... otherTopics) {
             Source source = new Source(world.simulated, 3);
             source.clusterId = "west-cluster";
             source.holes = 0;
@@ -41,7 +47,12 @@ class TwoSourcesTest {
             source.produce(source.log(TOPIC, 0), 8);
             List.of(otherTopics).forEach(name -> source.create(name, 1));
             Operator operator = new Operator(world.simulated, "west", world.mirror.auditor);
-            ok(operator.create(Map.of("bootstrap.servers", source.bootstrapServers(), "topics.include", "t.*")));
+            if (discovers) {
+                ok(operator.create(Map.of("bootstrap.servers", source.bootstrapServers(), "topics.include", "t.*")));
+            } else {
+                ok(operator.create(Map.of("bootstrap.servers", source.bootstrapServers())));
+                operator.start("all");
+            }
             world.mirror.run(3_000);
             return new West(source, operator);
         }
@@ -115,11 +126,12 @@ class TwoSourcesTest {
         });
     }
 
-    @Test
-    void aFailoverNamesTheTopicThatAnotherSourceHasTakenEvenAfterARestart() {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aFailoverNamesTheTopicThatAnotherSourceHasTakenEvenAfterARestart(boolean discovers) {
         simulate(world -> {
             world.mirrorTopic();
-            West west = West.start(world, "t1", "t2");
+            West west = West.start(world, discovers, "t1", "t2");
             west.source.stopAll();
             world.mirror.crash(false);
             world.mirror.run(10_000);

@@ -172,7 +172,14 @@ class UndoTest {
 
             assertThat(PushWorld.refusal(world.operator.handOver(TOPIC, HANDOVER_MS)))
                     .contains(StatusCode.HANDOVER_SHORTENS_RETENTION);
-            ok(world.operator.handOver(TOPIC, HANDOVER_MS, Permit.ACCEPT_CONFIG));
+
+            world.mirror.setTopicConfig(TOPIC, RetentionRules.COMPACTION_HELD, "false");
+            assertThat(PushWorld.refusal(world.operator.handOver(TOPIC, HANDOVER_MS)))
+                    .contains(StatusCode.POLICY_SUSPENDED);
+
+            world.mirror.setTopicConfig(TOPIC, "cleanup.policy", "compact");
+            ok(world.operator.handOver(TOPIC, HANDOVER_MS));
+            assertThat(world.source.configs.get(TOPIC)).containsEntry("cleanup.policy", "compact");
         });
     }
 

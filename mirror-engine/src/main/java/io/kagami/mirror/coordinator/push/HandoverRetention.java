@@ -25,6 +25,13 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
     Optional<Notice> obstacle() {
         TargetConfigs original = topic.push().target().configs();
         DestinationConfigs local = peers.localConfigs(topic.name());
+        if (local.value(TopicConfig.CLEANUP_POLICY_CONFIG).isEmpty() && !isAccepted()) {
+            // The target would be left without a policy too.
+            Optional<Notice> suspension = SourcePolicy.suspension(local);
+            if (suspension.isPresent()) {
+                return suspension;
+            }
+        }
         Map<String, String> destructive = original.destructiveChanges(local);
         boolean hasHistory = topic.push().partitions().stream()
                 .anyMatch(partition -> partition.origin().startOffset() > 0);

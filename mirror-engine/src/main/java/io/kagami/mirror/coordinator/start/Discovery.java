@@ -55,6 +55,7 @@ public final class Discovery {
 
     private final UnmirroredTopics unmirrored;
     private final MissingTopics missingTopics;
+    private List<String> takenByOtherSources = List.of();
     /** Topics that were absent or had lost partitions in the last refresh, and since when by the monotonic clock. */
     private final Map<String, Long> missing = new HashMap<>();
 
@@ -115,7 +116,7 @@ public final class Discovery {
             listingFailure = null;
             round(metadata);
         };
-        if (!mirror.config().includesPatterns() && missing.isEmpty()) {
+        if (!mirror.config().includesPatterns() && missing.isEmpty() && !watchesOtherSources()) {
             source.metadata(expected, complete, failed);
             return;
         }
@@ -127,6 +128,16 @@ public final class Discovery {
                 failed.accept(failure);
             }
         });
+    }
+
+    /** Without {@code topics.include}, only a listing shows that another source's topic has the name of one of this source. */
+    private boolean watchesOtherSources() {
+        return mirror.config().discovery() == null
+                && mirror.cluster().sourceClusterIds().keySet().stream().anyMatch(origins()::isOtherSource);
+    }
+
+    private TopicOrigins origins() {
+        return new TopicOrigins(mirror.cluster(), source.pinned());
     }
 
     /** Applies changed filters and intervals. Excluded topics are paused even if the source is down. */
@@ -201,6 +212,15 @@ public final class Discovery {
                 taken.add(name);
             }
         }
+        takenByOtherSources = watchesOtherSources()
+                ? onSource.keySet().stream()
+                        .filter(name -> mirror.config().exclude().excludedBy(name) == null
+                                && mirror.cluster()
+                                        .topic(name)
+                                        .filter(local -> origins().isOtherSource(local.mirror()))
+                                        .isPresent())
+                        .toList()
+                : List.of();
         TopicSelector include = mirror.config().discovery();
         nothingVisible = include != null
                 && listingFailure == null
@@ -300,14 +320,16 @@ public final class Discovery {
         if (closed) {
             return;
         }
-        TopicOrigins origins = new TopicOrigins(mirror.cluster(), source.pinned());
-        missingTopics.update(
-                unmirrored(TopicSelector.of(List.of(TopicSelector.ALL), List.of()), Set.of()).keySet().stream()
-                        .filter(name -> mirror.cluster()
-                                .topic(name)
-                                .filter(local -> origins.isCopyOf(local, source.topicId(name)))
-                                .isEmpty())
-                        .toList());
+        TopicOrigins origins = origins();
+        SortedSet<String> names = new TreeSet<>(takenByOtherSources);
+        names.addAll(unmirrored(TopicSelector.of(List.of(TopicSelector.ALL), List.of()), Set.of())
+                .keySet());
+        missingTopics.update(names.stream()
+                .filter(name -> mirror.cluster()
+                        .topic(name)
+                        .filter(local -> origins.isCopyOf(local, source.topicId(name)))
+                        .isEmpty())
+                .toList());
     }
 
     /** Where the copy has no source topic ID, a new ID or partition count may be that of a recreated topic. */
