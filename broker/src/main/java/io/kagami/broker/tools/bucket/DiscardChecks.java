@@ -85,7 +85,9 @@ final class DiscardChecks {
         }
         if (!points.isEmpty()) {
             Point newest = require(points.get(points.size() - 1));
-            requireCopies(newest, newest.heads(), writers());
+            List<List<PointKey>> writers = writers();
+            requireCopies(newest, newest.heads(), writers);
+            requireTopics(newest, writers);
             return;
         }
         for (Points.Pin pin : inherited) {
@@ -135,9 +137,30 @@ final class DiscardChecks {
             }
         }
         if (!uncopied.isEmpty()) {
-            throw refusal("The cluster " + Printable.of(cluster) + " has records of " + topics(image, uncopied.keySet())
-                    + " only in the bucket, and no running cluster's backup has them all. After a recovery, wait until"
-                    + " the new cluster has taken over and stored a point.");
+            throw refusal(
+                    "The cluster " + Printable.of(cluster) + " may have records of " + topics(image, uncopied.keySet())
+                            + " only in the bucket, and no running cluster's backup has them all. After a recovery, wait until"
+                            + " the new cluster has taken over and stored a point.");
+        }
+    }
+
+    /** A recovery of some topics looks like a successor, but leaves this backup as the only copy of the others. */
+    private void requireTopics(Point point, List<List<PointKey>> writers) throws BucketException {
+        Optional<ClusterImage> image = PointState.imageOf(point);
+        Map<PartitionId, BucketHead> absent = new TreeMap<>(point.heads());
+        absent.keySet().removeIf(id -> OwnTopics.contains(topicOf(image, id)));
+        boolean hasSuccessor = false;
+        for (List<PointKey> history : writers) {
+            Optional<Point> newest = read(history.get(history.size() - 1));
+            if (newest.isPresent()) {
+                hasSuccessor |= absent.keySet().removeAll(newest.get().heads().keySet());
+            }
+        }
+        absent.values().removeIf(head -> head.startOffset() >= head.endOffset());
+        if (hasSuccessor && !absent.isEmpty()) {
+            throw refusal(
+                    "The backup of " + Printable.of(cluster) + " has the only copy of " + topics(image, absent.keySet())
+                            + ", which no running cluster's backup has. Recover those topics first.");
         }
     }
 

@@ -18,6 +18,7 @@ import io.kagami.broker.metadata.core.ObjectRef;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.log.core.EpochHistory;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,6 +37,9 @@ public final class StoredHistory {
     public ClusterState state = ClusterState.EMPTY;
     /** Of the records that it stores. */
     public long timestampMs = 1;
+
+    /** The heads of further topics in its points. */
+    public final Map<PartitionId, BucketHead> others = new HashMap<>();
 
     long round = 1;
     private final ObjectStore store;
@@ -111,10 +115,12 @@ public final class StoredHistory {
     public PointKey point(boolean complete) throws BucketException {
         timeMs += INTERVAL_MS;
         PointKey key = new PointKey(prefix, round, timeMs, 7, complete);
+        Map<PartitionId, BucketHead> heads = new HashMap<>(others);
+        heads.put(PARTITION, head);
         new Point(
                         key,
                         round++,
-                        Map.of(PARTITION, head),
+                        heads,
                         Map.of(),
                         ByteBuffer.wrap(ClusterSnapshot.encode(state)),
                         ByteBuffer.allocate(0),

@@ -280,6 +280,18 @@ class UpkeepCommandsTest {
         run(0, "delete a.1 --yes");
     }
 
+    @Test
+    void aRecoveryOfSomeTopicsDoesNotReplaceTheBackupOfTheOthers() throws IOException {
+        history.chunk(0, 5);
+        history.others.put(new PartitionId(new Uuid(3, 4), 0), history.head);
+        StoredHistory heir = history.recover(history.point(true), "b.1");
+        passTime();
+        copyInherited(heir, "b.1");
+
+        assertRefused("delete a.1 --yes");
+        run(0, "delete a.1 --yes --accept-loss");
+    }
+
     private static ClusterState stateOf(String clusterId) {
         return ClusterState.EMPTY
                 .apply(1, new ClusterRecord.ClusterIdSet(clusterId))
