@@ -56,7 +56,7 @@ def tool_classes():
 @functools.cache
 def worker():
     path = joined([tool_classes(), *maven.jars(TOOLS, "compile|runtime")])
-    command = [jdk("java"), "@.mvn/jvm.config", "-XX:+UseSerialGC", "-cp", path, "Worker"]
+    command = [jdk("java"), "@.mvn/jvm.config", "-XX:TieredStopAtLevel=1", "-cp", path, "Worker"]
     return subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8")
 
 
