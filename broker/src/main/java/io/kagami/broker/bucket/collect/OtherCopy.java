@@ -13,9 +13,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.ToLongFunction;
 
 /**
- * Tells which offloaded records of a point another point has too. Equal topic IDs and offsets prove nothing, because a cluster that was recovered
+ * Tells which records of a point another point has too. Equal topic IDs and offsets prove nothing, because a cluster that was recovered
  * from an earlier point uses the later offsets again. It does so in higher leader epochs, so two logs that share a batch share all before it.
  */
 public final class OtherCopy {
@@ -34,12 +35,13 @@ public final class OtherCopy {
         this.image = PointState.imageOf(point);
     }
 
-    /** The partitions whose offloaded part the other point has, in objects that exist. */
-    public Set<PartitionId> covered(Map<PartitionId, BucketHead> heads) throws BucketException {
+    /** The partitions whose records up to that end offset the other point has, in objects that exist. */
+    public Set<PartitionId> covered(Map<PartitionId, BucketHead> heads, ToLongFunction<BucketHead> end)
+            throws BucketException {
         Map<PartitionId, BucketHead> copies = new HashMap<>();
         for (Map.Entry<PartitionId, BucketHead> head : heads.entrySet()) {
             BucketHead copy = other.heads().get(head.getKey());
-            if (copy != null && covers(head.getKey(), copy, head.getValue())) {
+            if (copy != null && covers(head.getKey(), copy, head.getValue(), end.applyAsLong(head.getValue()))) {
                 copies.put(head.getKey(), copy);
             }
         }
@@ -53,8 +55,7 @@ public final class OtherCopy {
         return copies.keySet();
     }
 
-    private boolean covers(PartitionId id, BucketHead copy, BucketHead head) throws BucketException {
-        long end = head.offloadedEnd();
+    private boolean covers(PartitionId id, BucketHead copy, BucketHead head, long end) throws BucketException {
         boolean cleaned = copy.facts().compactedTo() > head.facts().compactedTo();
         if ((copy.startOffset() > head.startOffset() || cleaned) && !sharesHistory(id)) {
             return false;

@@ -16,12 +16,15 @@ import io.kagami.mirror.Texts;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.ToLongFunction;
 
 /**
  * Proves that a cluster's backup or {@linkplain Points#inheritedPinName pin} can be removed. A cluster that has stopped writing may only be down
@@ -86,8 +89,13 @@ final class DiscardChecks {
         if (!points.isEmpty()) {
             Point newest = require(points.get(points.size() - 1));
             List<List<PointKey>> writers = writers();
-            requireCopies(newest, newest.heads(), writers);
-            requireTopics(newest, writers);
+            List<Point> relatives = relatives(newest, writers);
+            boolean discarded = !relatives.isEmpty()
+                    && relatives.stream().allMatch(other -> recoveryIndex(other) < recoveryIndex(newest));
+            // A successor may have truncated what its predecessor had, but a recovered copy is no predecessor of its
+            // original.
+            requireCopies(newest, discarded ? BucketHead::endOffset : BucketHead::offloadedEnd, writers);
+            requireTopics(newest, relatives);
             return;
         }
         for (Points.Pin pin : inherited) {
@@ -95,9 +103,7 @@ final class DiscardChecks {
             if (writers.stream().noneMatch(history -> history.contains(pin.point()))) {
                 // The recovery may have left any chunk of the point in the bucket.
                 Point pinned = require(pin.point());
-                Map<PartitionId, BucketHead> heads = new TreeMap<>(pinned.heads());
-                heads.replaceAll((id, head) -> head.withOffloadedEnd(head.chunkedEnd()));
-                requireCopies(pinned, heads, writers);
+                requireCopies(pinned, BucketHead::chunkedEnd, writers);
             }
         }
     }
@@ -124,44 +130,59 @@ final class DiscardChecks {
                         + " may have records only in the bucket, because its point is unreadable."));
     }
 
-    private void requireCopies(Point point, Map<PartitionId, BucketHead> heads, List<List<PointKey>> writers)
+    /** @param end the offset below which a head's records need a copy */
+    private void requireCopies(Point point, ToLongFunction<BucketHead> end, List<List<PointKey>> writers)
             throws BucketException {
-        Map<PartitionId, BucketHead> uncopied = new TreeMap<>(heads);
-        uncopied.values().removeIf(head -> !head.isOffloaded());
-        Optional<ClusterImage> image = PointState.imageOf(point);
-        uncopied.keySet().removeIf(id -> OwnTopics.contains(topicOf(image, id)));
+        Map<PartitionId, BucketHead> uncopied = userHeads(point);
+        uncopied.values().removeIf(head -> end.applyAsLong(head) <= head.startOffset());
         for (List<PointKey> history : writers) {
             Optional<Point> newest = uncopied.isEmpty() ? Optional.empty() : read(history.get(history.size() - 1));
             if (newest.isPresent()) {
-                uncopied.keySet().removeAll(new OtherCopy(session.store(), point, newest.get()).covered(uncopied));
+                uncopied.keySet().removeAll(new OtherCopy(session.store(), point, newest.get()).covered(uncopied, end));
             }
         }
         if (!uncopied.isEmpty()) {
             throw refusal(
-                    "The cluster " + Printable.of(cluster) + " may have records of " + topics(image, uncopied.keySet())
+                    "The cluster " + Printable.of(cluster) + " may have records of " + topics(point, uncopied.keySet())
                             + " only in the bucket, and no running cluster's backup has them all. After a recovery, wait until"
                             + " the new cluster has taken over and stored a point.");
         }
     }
 
     /** A recovery of some topics looks like a successor, but leaves this backup as the only copy of the others. */
-    private void requireTopics(Point point, List<List<PointKey>> writers) throws BucketException {
-        Optional<ClusterImage> image = PointState.imageOf(point);
-        Map<PartitionId, BucketHead> absent = new TreeMap<>(point.heads());
-        absent.keySet().removeIf(id -> OwnTopics.contains(topicOf(image, id)));
-        boolean hasSuccessor = false;
+    private void requireTopics(Point point, List<Point> relatives) {
+        Map<PartitionId, BucketHead> absent = userHeads(point);
+        absent.values().removeIf(head -> head.endOffset() <= head.startOffset());
+        relatives.forEach(other -> absent.keySet().removeAll(other.heads().keySet()));
+        if (!relatives.isEmpty() && !absent.isEmpty()) {
+            throw refusal("The backup of " + Printable.of(cluster) + " has the only copy of "
+                    + topics(point, absent.keySet()) + ". Recover those topics first.");
+        }
+    }
+
+    /** The newest points of the running clusters that have a topic of this point. */
+    private List<Point> relatives(Point point, List<List<PointKey>> writers) throws BucketException {
+        Set<PartitionId> partitions = userHeads(point).keySet();
+        List<Point> relatives = new ArrayList<>();
         for (List<PointKey> history : writers) {
-            Optional<Point> newest = read(history.get(history.size() - 1));
-            if (newest.isPresent()) {
-                hasSuccessor |= absent.keySet().removeAll(newest.get().heads().keySet());
-            }
+            read(history.get(history.size() - 1))
+                    .filter(newest ->
+                            !Collections.disjoint(partitions, newest.heads().keySet()))
+                    .ifPresent(relatives::add);
         }
-        absent.values().removeIf(head -> head.startOffset() >= head.endOffset());
-        if (hasSuccessor && !absent.isEmpty()) {
-            throw refusal(
-                    "The backup of " + Printable.of(cluster) + " has the only copy of " + topics(image, absent.keySet())
-                            + ", which no running cluster's backup has. Recover those topics first.");
-        }
+        return relatives;
+    }
+
+    /** Each recovery raises it. */
+    private static long recoveryIndex(Point point) {
+        return PointState.withoutSecrets(point).incidents().recoveryIndex();
+    }
+
+    private static Map<PartitionId, BucketHead> userHeads(Point point) {
+        Optional<ClusterImage> image = PointState.imageOf(point);
+        Map<PartitionId, BucketHead> heads = new TreeMap<>(point.heads());
+        heads.keySet().removeIf(id -> OwnTopics.contains(topicOf(image, id)));
+        return heads;
     }
 
     boolean hasOtherWriter() throws BucketException {
@@ -188,7 +209,8 @@ final class DiscardChecks {
         return writers;
     }
 
-    private static String topics(Optional<ClusterImage> image, Collection<PartitionId> partitions) {
+    private static String topics(Point point, Collection<PartitionId> partitions) {
+        Optional<ClusterImage> image = PointState.imageOf(point);
         return Texts.named(
                 partitions.stream()
                         .map(id -> topicOf(image, id))

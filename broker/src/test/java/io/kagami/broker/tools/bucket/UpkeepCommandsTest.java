@@ -14,6 +14,7 @@ import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.broker.metadata.core.ClusterRecord;
 import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.RecoveredState;
 import io.kagami.broker.metadata.core.TopicRecord;
 import io.kagami.broker.metadata.core.Truncation;
 import io.kagami.protocol.JsonText;
@@ -290,6 +291,22 @@ class UpkeepCommandsTest {
 
         assertRefused("delete a.1 --yes");
         run(0, "delete a.1 --yes --accept-loss");
+    }
+
+    @Test
+    void aRecoveredCopyWithRecordsOfItsOwnIsNotDiscarded() throws IOException {
+        history.chunk(0, 5);
+        StoredHistory copy = history.recover(history.point(true), "b.1");
+        copy.state = RecoveredState.at(9);
+        copy.pack();
+        copy.point(true);
+        passTime();
+        history.point(true);
+        assertRefused("delete b.1 --yes");
+
+        history.pack();
+        history.point(true);
+        run(0, "delete b.1 --yes");
     }
 
     private static ClusterState stateOf(String clusterId) {
