@@ -36,7 +36,7 @@ public enum SharedRetention {
     }
 
     /** The topic config whose default it sets. */
-    Optional<String> topicKey() {
+    public Optional<String> topicKey() {
         return topicKey;
     }
 

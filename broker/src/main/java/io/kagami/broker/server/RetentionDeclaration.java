@@ -4,19 +4,22 @@ import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.config.SharedRetention;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.ClusterRecord;
 import io.kagami.broker.metadata.core.ConfigRecord.BrokerConfigChanged;
+import io.kagami.broker.metadata.core.ConfigRecord.TopicConfigChanged;
 import io.kagami.broker.network.check.NodeFinding;
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -31,6 +34,7 @@ import org.slf4j.LoggerFactory;
 public final class RetentionDeclaration implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RetentionDeclaration.class);
     private static final int NOTICE_SECONDS = 86_400;
+    private static final int PROPOSALS_MAX = 1_000;
     private static final long RETRY_MS = 1_000;
     private static final long REVIEW_MS = 60_000;
 
@@ -61,16 +65,14 @@ public final class RetentionDeclaration implements AutoCloseable {
     }
 
     private void review() {
-        Optional<BrokerConfigChanged> change = nextChange(cluster.image());
-        if (change.isEmpty()) {
-            reviewAfter(REVIEW_MS);
-            return;
-        }
-        cluster.propose(change.get()).whenComplete((image, failure) -> {
+        List<CompletableFuture<ClusterImage>> proposals = nextChanges(cluster.image()).stream()
+                .map(change -> cluster.propose(change).toCompletableFuture())
+                .toList();
+        Tasks.all(proposals).whenComplete((images, failure) -> {
             if (failure != null) {
                 LOG.debug("The retention configs are declared again later: {}", Texts.reason(failure));
             }
-            reviewAfter(RETRY_MS);
+            reviewAfter(proposals.isEmpty() ? REVIEW_MS : RETRY_MS);
         });
     }
 
@@ -80,24 +82,48 @@ public final class RetentionDeclaration implements AutoCloseable {
         }
     }
 
-    private Optional<BrokerConfigChanged> nextChange(ClusterImage image) {
+    private List<ClusterRecord> nextChanges(ClusterImage image) {
         if (!image.brokers().isBroker(file.nodeId())) {
-            return Optional.empty();
+            return List.of();
         }
         Map<String, String> wanted = declaration(image);
         if (!declared(image).entrySet().containsAll(wanted.entrySet())) {
-            return Optional.of(new BrokerConfigChanged(ClusterImage.SERVER_FILE + file.nodeId(), wanted));
+            List<ClusterRecord> overrides = mirrorOverrides(image, wanted);
+            return overrides.isEmpty()
+                    ? List.of(new BrokerConfigChanged(ClusterImage.SERVER_FILE + file.nodeId(), wanted))
+                    : overrides;
         }
         Map<String, Map<String, String>> former = new TreeMap<>(image.brokerConfigs());
         image.brokers().all().forEach(broker -> former.remove(ClusterImage.SERVER_FILE + broker.id()));
         return former.entrySet().stream()
                 .filter(entry -> ClusterImage.isServerFile(entry.getKey()))
-                .findFirst()
-                .map(entry -> {
+                .<ClusterRecord>map(entry -> {
                     Map<String, String> removals = new HashMap<>(entry.getValue());
                     removals.replaceAll((key, value) -> null);
                     return new BrokerConfigChanged(entry.getKey(), removals);
-                });
+                })
+                .toList();
+    }
+
+    /** A mirror topic has no override where the default equals its source's value. It gets one before the default is reduced, because the source may be lost. */
+    private List<ClusterRecord> mirrorOverrides(ClusterImage image, Map<String, String> wanted) {
+        Map<String, String> present = new TreeMap<>();
+        for (SharedRetention setting : SharedRetention.values()) {
+            String value = wanted.get(setting.key());
+            String earlier = declared(image).getOrDefault(setting.key(), value);
+            if (!setting.safer(value, earlier).equals(value)) {
+                setting.topicKey().ifPresent(key -> present.put(key, setting.inCluster(image, live.own(setting))));
+            }
+        }
+        return image.topics().values().stream()
+                .filter(topic -> topic.mirrored() && !topic.configs().keySet().containsAll(present.keySet()))
+                .limit(PROPOSALS_MAX)
+                .<ClusterRecord>map(topic -> {
+                    Map<String, String> missing = new TreeMap<>(present);
+                    missing.keySet().removeAll(topic.configs().keySet());
+                    return new TopicConfigChanged(topic.id(), missing);
+                })
+                .toList();
     }
 
     private Map<String, String> declared(ClusterImage image) {

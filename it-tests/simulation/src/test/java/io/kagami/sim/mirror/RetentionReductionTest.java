@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.BrokerAccess;
 import io.kagami.broker.bucket.format.PointKey;
+import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.bucket.SimBucket;
@@ -96,6 +97,24 @@ class RetentionReductionTest extends PartitionScenarios {
                 world.run(2_000);
             }
             assertThat(retentionsMs()).containsOnly(5_000L);
+        });
+    }
+
+    @Test
+    void aMirrorTopicKeepsItsRetentionIfTheDefaultIsShortenedInAnOutage() {
+        settings.putAll(Map.of(RETENTION, "3600000", "log.retention.check.interval.ms", "1000"));
+        simulate(() -> {
+            world.source.defaults.put("retention.ms", "3600000");
+            mirror(3);
+            world.source.stopAll();
+            restart(world.world.node(1), RETENTION, "1000");
+            world.run(5_000);
+            assertThat(reducedKeys()).isEmpty();
+
+            Operator.ok(world.operator.stop("t0", Permit.FORCE));
+            world.run(10_000);
+            assertThat(world.topic("t0").configs()).containsEntry("retention.ms", "3600000");
+            assertThat(copy().start()).isZero();
         });
     }
 
