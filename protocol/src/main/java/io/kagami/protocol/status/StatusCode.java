@@ -272,7 +272,8 @@ public enum StatusCode {
     TAIL_NOT_STOPPED("the topic is not stopped; only a failover or a drain leaves records to salvage"),
     TAIL_COPIED_BACK("the topic was pushed or mirrored back, so the source's newer records are no tail of this stop"),
     TAIL_RECOMPUTED(
-            "after a consistent failover, applications compute their transactions again, also those that another application reads, so the commands skip them; use --transactions=append only for a producer that has no input to resume from"),
+            "after a consistent failover, applications compute their transactions again, also those that another application reads,"
+                    + " so the commands skip them; use --transactions=append only for a producer that has no input to resume from"),
     TAIL_COMPACTED("the topic is compacted, so an appended record replaces any newer value of its key"),
     LEDGER_UNREADABLE("the loss ledger cannot be read, so its entries may be missing here: {reason}"),
     NOT_OFFLOADING("topics.offload matches {topics}, which cannot offload: {reason}"),

@@ -125,6 +125,12 @@ final class TrustingOperator {
             if (order.hasPreview()) {
                 send(site, order.dryRun()).topics().forEach(result -> shown.put(result.topic(), result.causes()));
             }
+            if (shown.values().stream()
+                    .flatMap(List::stream)
+                    .anyMatch(cause -> cause.is(StatusCode.START_NOT_COMPARED))) {
+                // A fault has kept the dry run from counting, so there is no preview to go by.
+                return;
+            }
             for (String topic : Site.TOPICS) {
                 previews.put(
                         topic,

@@ -208,12 +208,14 @@ class KnownFindingsTest {
     @Test
     void aDifferenceOfOneReplicaIsRecordedAndWithdrawnWithoutTheSource() {
         simulate(3, Map.of(), () -> {
-            overwriteFirstBatch(
-                    world.world.node(world.leader("t0", 0).id() % 3 + 1),
-                    toggle(sourceBatch(0).clone()));
+            Node follower = world.world.node(world.leader("t0", 0).id() % 3 + 1);
+            overwriteFirstBatch(follower, toggle(sourceBatch(0).clone()));
+            // Otherwise the repair could end before the check.
+            follower.data().under("t0").hang(call -> call == DiskCall.WRITE);
             assertThat(verify(0)).isEqualTo(1);
             world.source.stopAll();
             assertThat(reported()).containsExactly(Kind.REPLICA_DIFFERS);
+            follower.data().repair();
             world.run(12_000);
             assertThat(reported()).isEmpty();
         });

@@ -429,9 +429,15 @@ final class PartitionAudit {
         List<LedgerEntry> entries = auditor.stores().ledger(topic.id(), number);
         boolean gap = entries.stream()
                 .anyMatch(entry -> entry.kind() == LedgerEntry.Kind.RETENTION_GAP && entry.firstOffset() == last + 1);
+        // The audit does not see compaction remove a batch from the middle of a log.
+        long first = gone.stream()
+                .filter(batch -> !compacted || !isReplaced(batch, gone))
+                .mapToLong(batch -> Math.max(from, batch.base()))
+                .findFirst()
+                .orElse(from);
         boolean salvaged = entries.stream()
-                .anyMatch(
-                        entry -> entry.firstOffset() <= from && entry.lastOffset() >= last && entry.salvaged() != null);
+                .anyMatch(entry ->
+                        entry.firstOffset() <= first && entry.lastOffset() >= last && entry.salvaged() != null);
         boolean markersOnly =
                 gone.stream().allMatch(batch -> isOwnMarker(batch) || (compacted && isAbortedByStop(batch, gone)));
         require(
@@ -442,6 +448,20 @@ final class PartitionAudit {
                 gap || permitted || markersOnly || isBeyondCut(from),
                 Invariant.NO_UNASKED_TRUNCATION,
                 () -> "lost " + gone + " without permission");
+    }
+
+    private static boolean isReplaced(Stored batch, List<Stored> log) {
+        List<ByteBuffer> laterKeys = log.stream()
+                .filter(later -> later.base() >= batch.next())
+                .flatMap(later -> keys(later).stream())
+                .toList();
+        return !batch.header().isControlBatch() && laterKeys.containsAll(keys(batch));
+    }
+
+    private static List<ByteBuffer> keys(Stored batch) {
+        List<ByteBuffer> keys = new ArrayList<>();
+        batch.header().forEach(record -> keys.add(record.key()));
+        return keys;
     }
 
     /** Whether a consistent failover has truncated here. It sets the groups' offsets only when all partitions have reached the cut. */

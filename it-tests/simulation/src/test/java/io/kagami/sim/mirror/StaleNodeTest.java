@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.function.BiConsumer;
+import org.apache.kafka.common.ElectionType;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
 /** A node that missed a failover must not pass off its own state as current. */
@@ -24,11 +26,23 @@ class StaleNodeTest {
             world.startMirror();
             world.awaitEqual();
             Node former = world.leader(ledTopic, 0);
+            coordinateOn(world, former);
             former.process().pause();
             world.run(20_000);
             world.operator.via(world.leader(ledTopic, 0), () -> ok(world.operator.stop("t0")));
             world.operator.via(former, () -> scenario.accept(world, former));
         });
+    }
+
+    private static void coordinateOn(MirrorWorld world, Node node) {
+        TopicPartition state = new TopicPartition(OwnTopics.MIRROR_STATE, 0);
+        if (!world.leader(state.topic(), 0).equals(node)) {
+            int id = node.id();
+            world.applications.admin.reassign(state, List.of(id, id % 3 + 1, (id + 1) % 3 + 1));
+            world.applications.admin.elect(ElectionType.PREFERRED, state);
+            world.run(3_000);
+            assertThat(world.leader(state.topic(), 0)).isEqualTo(node);
+        }
     }
 
     private static ReadMirrorLedgerResponse receipts(MirrorWorld world) {

@@ -244,9 +244,11 @@ class ReplicationScenariosTest {
             Health.awaitRecovery(world);
             world.await(WAIT_MS, () -> endOffset(followers.get(0)) == marker + 2, () -> "No second marker");
             producer.client.retry(WAIT_MS, producer::findCoordinator);
+            producer.client.refresh();
             producer.write(history, aborted);
             producer.end(aborted, false);
 
+            client.refresh();
             assertThat(records.consume(PARTITION, 0, history.knownEnd()))
                     .hasSize((int) marker)
                     .allMatch(record -> record.offset() < marker);
