@@ -3,6 +3,7 @@ package io.kagami.it.diff;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.it.support.Fill;
+import io.kagami.it.support.FullTier;
 import io.kagami.it.support.security.Jaas;
 import io.kagami.it.support.security.SecuredKafka;
 import io.kagami.it.support.security.SecuredKagami;
@@ -27,6 +28,7 @@ class SameRightsIT {
     }
 
     @TestFactory
+    @FullTier
     Stream<DynamicTest> theResponsesAreTheSame() throws Exception {
         Map<String, String> passwords =
                 comparison.allUsers().keySet().stream().collect(Collectors.toMap(user -> "user_" + user, user -> user));

@@ -89,6 +89,7 @@ class AdminCommandsIT {
     }
 
     @Test
+    @FullTier
     void aTerminalHidesInternalTopicsAndAPipeDoesNot() throws IOException {
         try (EmbeddedBroker broker = new EmbeddedBroker("internal-topics");
                 Admin admin = Fill.admin(broker.bootstrap())) {

@@ -42,6 +42,7 @@ class MirrorIsByteIdenticalIT {
     }
 
     @Test
+    @FullTier
     void aComparisonFindsWhatDiffers(SourceKafka shared) {
         String topic = "differs";
         Fill.create(shared.bootstrap(), topic, 1, Map.of());

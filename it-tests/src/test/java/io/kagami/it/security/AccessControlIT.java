@@ -186,6 +186,7 @@ class AccessControlIT {
     }
 
     @Test
+    @FullTier
     void aMirrorOperatorSeesOnlyItsMirrorsAndCannotImportAcls() throws Exception {
         String acl = " --mirror team- --resource-pattern-type prefixed --allow-principal User:team --operation All";
         acls("--add" + acl).ok();

@@ -140,6 +140,7 @@ class CertificatesTest {
     }
 
     @Test
+    @FullTier
     void aNewCaIsUsedOnceEveryNodeHasIt() throws Exception {
         Node first = new Node(oldKey, oldCa);
         Node second = new Node(oldKey, oldCa);

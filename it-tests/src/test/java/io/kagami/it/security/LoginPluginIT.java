@@ -45,6 +45,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Callback handlers and a principal builder from a jar, with default settings. No secret in their exceptions may reach a log. */
+@FullTier
 class LoginPluginIT {
     private static final String PASSWORD = Canary.password("directory");
     private static final String BUILDER = "principal.builder.class";
@@ -124,7 +125,6 @@ class LoginPluginIT {
     }
 
     @Test
-    @FullTier
     void aCertificateWithoutAPrincipalIsNotServed() throws Exception {
         try (Admin admin = Admin.create(certificate("no-principal").configs())) {
             Future<?> topics = admin.listTopics().names();
@@ -161,7 +161,6 @@ class LoginPluginIT {
     }
 
     @Test
-    @FullTier
     void hungLoginsAreDisconnectedWhileSixHundredSlowOnesGetIn() throws Exception {
         List<Future<?>> hung = new ArrayList<>();
         try (RawSasl session = new RawSasl(kagami.port("OTHER"))) {

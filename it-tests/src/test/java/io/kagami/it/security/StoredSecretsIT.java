@@ -226,6 +226,7 @@ class StoredSecretsIT {
 
     @ParameterizedTest
     @EnumSource
+    @FullTier
     void aStoredSecretArrivesOnlyOverTheConnectionThatItWasStoredFor(Login login) throws Exception {
         alterAtRandom(login, QUICK_HISTORIES);
     }

@@ -32,6 +32,7 @@ class FormatVersionsIT {
     private static final Duration SOON = Duration.ofSeconds(60);
 
     @Test
+    @FullTier
     void aHealthyDirectoryOpensWholeAndItsMirrorContinues() throws IOException {
         try (KagamiProcess source = FormatFixtures.open("source");
                 KagamiProcess kagami = FormatFixtures.open("healthy");

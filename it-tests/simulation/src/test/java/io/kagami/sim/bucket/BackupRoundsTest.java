@@ -130,6 +130,7 @@ class BackupRoundsTest {
     }
 
     @Test
+    @Tag("full")
     void aCoordinatorThatDiesBeforeItsPutCostsNoWholeInterval() {
         settings.put("bucket.interval.ms", "30000");
         simulate(() -> {
@@ -151,6 +152,7 @@ class BackupRoundsTest {
 
     @ParameterizedTest
     @EnumSource(names = {"DENIED", "HANG"})
+    @Tag("full")
     void aCoordinatorWithoutAccessHoldsBackOnlyItsOwnPartitions(SimBucket.Result fault) {
         simulate(() -> {
             Node victim = coordinator();
@@ -170,6 +172,7 @@ class BackupRoundsTest {
     }
 
     @Test
+    @Tag("full")
     void aHungBucketIsReportedAcrossRestartsAndDelaysNoFailover() {
         simulate(() -> {
             bucket.faults = call -> SimBucket.Result.HANG;
@@ -240,6 +243,7 @@ class BackupRoundsTest {
     }
 
     @Test
+    @Tag("full")
     void aCoordinatorThatIsIsolatedDuringItsRoundIsReplaced() {
         simulate(() -> {
             Node victim = coordinator();
@@ -285,6 +289,7 @@ class BackupRoundsTest {
     /** A clone stores a point of an earlier round late, and a rolled-back cluster finds later ones. */
     @ParameterizedTest
     @ValueSource(longs = {-1, 1_000})
+    @Tag("full")
     void aForeignPointMakesTheClusterTakeANewPrefix(long roundsAhead) {
         simulate(() -> {
             PointKey own = awaitPoint();
@@ -311,6 +316,7 @@ class BackupRoundsTest {
     }
 
     @Test
+    @Tag("full")
     void theBackupMovesWithMostBrokersAndEndsWithTheLast() {
         simulate(() -> {
             String prefix = state().prefix();

@@ -13,6 +13,7 @@ import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.runtime.Threshold;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.IsolationLevel;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -66,6 +67,7 @@ class BucketOutageTest {
 
     @ParameterizedTest
     @CsvSource({"10000, false", "120000, true"})
+    @Tag("full")
     void onlyALongOutageTurnsASalvageIntoAHold(long outageMs, boolean held) {
         OffloadWorld.simulate(1, offloading -> {
             MirrorWorld mirror = offloading.mirror;

@@ -149,6 +149,7 @@ class BucketRecoveryTest {
 
     @ParameterizedTest
     @CsvSource({"'orders,debits,credits',false", "'orders,debits',false", "'orders,debits,credits',true"})
+    @Tag("full")
     void someTopicsFailOverToTheCutWithTheSuggestedCommand(String topics, boolean lazy) {
         lazily = lazy;
         simulate(1, () -> {

@@ -58,6 +58,7 @@ class OffloadRepairTest {
     }
 
     @Test
+    @Tag("full")
     void aRepairWaitsForTheSourceThroughAnElection() {
         OffloadWorld.simulate(3, site -> {
             site.mirror.source.stopAll();
@@ -103,6 +104,7 @@ class OffloadRepairTest {
     }
 
     @Test
+    @Tag("full")
     void aFollowerSuppliesWhatOnlyTheLeaderHasEvicted() {
         OffloadWorld.simulate(3, site -> {
             MirrorWorld mirror = site.mirror;

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.stream.LongStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -107,6 +108,7 @@ class OffloadedMirrorTest {
     /** The deletion ends inside a batch, and before the commit marker of its last transaction. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("full")
     void aSalvagedDeletionOutlastsTheHistoryAndCanBeProduced(boolean pinned) {
         simulate(1, o -> {
             if (pinned) {
@@ -233,6 +235,7 @@ class OffloadedMirrorTest {
     }
 
     @Test
+    @Tag("full")
     void aConsistentFailoverTruncatesWithoutTheBucket() {
         Seeds.forEach(
                 1,

@@ -16,6 +16,7 @@ import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.NodeFiles;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -108,6 +109,7 @@ class OffloadedReplicasTest {
 
     @ParameterizedTest
     @CsvSource({"1,false", "3,false", "1,true", "3,true"})
+    @Tag("full")
     void aTruncationIntoTheOffloadedRangeReopensItsTransaction(int nodes, boolean interrupted) {
         simulate(nodes, () -> {
             tiered.mirror.allowTruncation(TOPIC);
@@ -169,6 +171,7 @@ class OffloadedReplicasTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
+    @Tag("full")
     void producersContinueAfterTheOffloadedRecordsOfLostLogs(int nodes) {
         OffloadWorld.simulate(nodes, world -> {
             tiered = world;
@@ -189,6 +192,7 @@ class OffloadedReplicasTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
+    @Tag("full")
     void theLossOfAllLogsKeepsTheOffloadedRecords(int nodes) {
         simulate(nodes, () -> {
             loseAllLogs();
@@ -197,6 +201,7 @@ class OffloadedReplicasTest {
     }
 
     @Test
+    @Tag("full")
     void aDamagedSegmentIsRepairedAfterTheOthersHaveEvictedIt() {
         simulate(3, () -> {
             tiered.mirror.setTopicConfig(TOPIC, "local.retention.ms", "3600000");

@@ -29,6 +29,7 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.record.internal.RecordBatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class OffloadingTest {
@@ -80,6 +81,7 @@ class OffloadingTest {
     }
 
     @Test
+    @Tag("full")
     void aCatchUpFillsNoDiskAndOutlastsItsLeaderWithinOneInterval() {
         catchUp(Set.of(0, 1, 2), o -> {
             awaitWithoutFullDisk(o, () -> o.views().get(0).endOffset() > o.source.end / 2);
@@ -92,6 +94,7 @@ class OffloadingTest {
     }
 
     @Test
+    @Tag("full")
     void aCatchUpWaitsForAFollowersSmallDiskAndSaysSo() {
         catchUp(Set.of(1), o -> {
             o.setBucket(Result.OUTAGE);
@@ -118,6 +121,7 @@ class OffloadingTest {
 
     /** The first cut needs the whole backlog, so its hold must not keep that on the disks. */
     @Test
+    @Tag("full")
     void aCatchUpDoesNotWaitForItsFirstConsistentCut() {
         catchUp(Set.of(0, 1, 2), o -> {
             Operator.ok(o.mirror.operator.alter("failover.consistent", "true"));
@@ -163,6 +167,7 @@ class OffloadingTest {
 
     /** KAFKA-16511: after elections had left overlapping uploads, expired ones were never deleted. */
     @Test
+    @Tag("full")
     void retentionFreesTheChunksOfAllLeadersOneByOne() {
         OffloadWorld.simulate(3, o -> {
             o.append(30);
@@ -222,6 +227,7 @@ class OffloadingTest {
     }
 
     @Test
+    @Tag("full")
     void aLogWithoutALocalBatchResumesMirroringAndFailsOverInAnOutage() {
         OffloadWorld.simulate(3, o -> {
             evictWhole(o);
@@ -241,6 +247,7 @@ class OffloadingTest {
     }
 
     @Test
+    @Tag("full")
     void noReplicaEvictsALostChunkBeforeItIsUploadedAgain() {
         OffloadWorld.simulate(3, o -> {
             o.mirror.setTopicConfig(TOPIC, "local.retention.ms", "600000");

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -75,6 +76,7 @@ class OnlyCopyTest {
     }
 
     @Test
+    @Tag("full")
     void aForkInheritsTheOffloadedChunks() {
         OffloadWorld.simulate(3, tiered -> {
             PointKey own = tiered.bucket.awaitPoint();
@@ -279,6 +281,7 @@ class OnlyCopyTest {
     }
 
     @Test
+    @Tag("full")
     void theListMarksThePointsThatMayNeedALostObject() {
         OffloadWorld.simulate(1, Map.of("bucket.history.ms", "600000"), tiered -> {
             Recovered admin = new Recovered(tiered.world, "admin", tiered.settings);

@@ -232,6 +232,7 @@ class ChangingTopicsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {Transactions.STATES, Transactions.OFFSETS})
+    @Tag("full")
     void aNewCoordinatorWaitsIfTheRecordsSinceTheCutAreGone(String topic) {
         simulate(1, 2, () -> {
             start();
@@ -298,6 +299,7 @@ class ChangingTopicsTest {
 
     @ParameterizedTest
     @CsvSource({"false, 1200, 1", "true, 1200, 1", "false, 1500, 1000", "true, 1500, 1000", "true, 15000, 1000"})
+    @Tag("full")
     void aPlainGroupSkipsNoUndiscoveredOutputWithoutNotice(boolean grows, int delayMs, int otherPartitions) {
         simulate(1, 2, () -> {
             source.create("other", otherPartitions);

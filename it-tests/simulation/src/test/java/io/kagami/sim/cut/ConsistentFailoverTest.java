@@ -242,6 +242,7 @@ class ConsistentFailoverTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
+    @Tag("full")
     void theCommandKeepsWholeTransactionsOfEitherVersion(int version) {
         simulate(1, PipelineMix.steady(version, -1), () -> {
             startWithCut();
@@ -259,6 +260,7 @@ class ConsistentFailoverTest {
     }
 
     @Test
+    @Tag("full")
     void aSingleNodeFinishesDespiteAKillAtEveryStep() {
         simulate(() -> {
             startWithCut();
@@ -398,6 +400,7 @@ class ConsistentFailoverTest {
     }
 
     @Test
+    @Tag("full")
     void itIncludesANewTopicThatLags() {
         simulate(() -> {
             startWithCut();
@@ -411,6 +414,7 @@ class ConsistentFailoverTest {
     }
 
     @Test
+    @Tag("full")
     void aPausedTopicHoldsRetentionBackUntilTheCutIsDiscarded() {
         simulate(1, PipelineMix.steady(2, 2_000), () -> {
             world.configs.put("failover.consistent.stall.ms", "20000");
@@ -469,6 +473,7 @@ class ConsistentFailoverTest {
     }
 
     @Test
+    @Tag("full")
     void anOrdinaryFailoverNamesTheGroupThatSkipsAPaddedGap() {
         simulate(() -> {
             startWithCut();
@@ -485,6 +490,7 @@ class ConsistentFailoverTest {
     }
 
     @Test
+    @Tag("full")
     void theCutAndTheLogStartPassAPurgeOnceTheMirrorHasCaughtUp() {
         simulate(() -> {
             startWithCut();

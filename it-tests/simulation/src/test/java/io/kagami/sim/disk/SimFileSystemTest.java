@@ -50,6 +50,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -297,6 +298,7 @@ class SimFileSystemTest {
     }
 
     @Test
+    @Tag("full")
     void randomCallsMatchARealDirectory(@TempDir Path temporary) throws IOException {
         for (int seed = 0; seed < 10; seed++) {
             Path real = Files.createDirectory(temporary.resolve("seed" + seed));

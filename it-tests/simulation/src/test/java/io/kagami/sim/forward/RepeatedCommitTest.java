@@ -25,6 +25,7 @@ import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -131,6 +132,7 @@ class RepeatedCommitTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
+    @Tag("full")
     void noOtherCommitSucceedsAfterAFailover(int version) {
         ForwardWorld.simulate(3, world -> {
             transact(world.log(0), 1, version, ControlRecordType.COMMIT);

@@ -17,6 +17,7 @@ import io.kagami.sim.source.WriteFault;
 import io.kagami.sim.world.Node;
 import java.util.Map;
 import org.apache.kafka.common.record.internal.RecordBatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -142,6 +143,7 @@ class SwitchTest {
 
     @ParameterizedTest
     @ValueSource(longs = {RecordBatch.NO_PRODUCER_ID, 77})
+    @Tag("full")
     void aDirectWriterFailsTheDrainAndIsNamed(long producerId) {
         ForwardWorld.simulate(world -> {
             world.forward();

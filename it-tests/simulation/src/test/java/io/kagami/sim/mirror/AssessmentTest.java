@@ -253,6 +253,7 @@ class AssessmentTest {
 
     @ParameterizedTest
     @CsvSource({"false, false", "true, false", "false, true", "true, true"})
+    @Tag("full")
     void aPausedInputKeepsTheBoundOfThePreviewAndCanLoseItsTransactions(boolean pausesOutput, boolean restarts) {
         simulate(1, 1, Map.of(), world -> {
             TransactionalId producer = mirror(world, "consistent");

@@ -26,6 +26,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Collection, the audit of objects, and repairs from the bucket on running nodes. */
@@ -105,6 +106,7 @@ class BucketUpkeepTest extends PartitionScenarios {
     }
 
     @Test
+    @Tag("full")
     void aMissingObjectIsFoundWithoutAScrubAndUploadedAgain() {
         withBackup(3, 60_000, () -> {
             // A pack could be replaced by a chunk before it is missed.
@@ -174,6 +176,7 @@ class BucketUpkeepTest extends PartitionScenarios {
     }
 
     @Test
+    @Tag("full")
     void theScrubNamesDamagedObjectsUntilTheyAreReplaced() {
         withBackup(3, 600_000, () -> {
             bucket.faults = call -> call.operation() == Operation.PUT ? Result.DENIED : Result.SUCCESS;

@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -176,6 +177,7 @@ class ChangelogMoveTest extends GroupMoveFixture {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("full")
     void aDrainOfTheInputWaitsForTheChangelog(Defect defect) {
         simulate(1, 1, () -> {
             createChangelog(defect);
@@ -227,6 +229,7 @@ class ChangelogMoveTest extends GroupMoveFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void aLongerGroupIdDoesNotHideTheChangelogOfStreamsWithoutMetadata(boolean hasAnotherChangelog) {
         simulate(1, 1, () -> {
             String changelog = GROUP + "-word-count-changelog";
@@ -274,6 +277,7 @@ class ChangelogMoveTest extends GroupMoveFixture {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
+    @Tag("full")
     void aGroupWaitsForAChangelogThatLagsInAnotherMirror(int nodes) {
         simulate(1, nodes, () -> {
             ok(mirrorElsewhere().forward(CHANGELOG));
@@ -293,6 +297,7 @@ class ChangelogMoveTest extends GroupMoveFixture {
 
     @ParameterizedTest
     @CsvSource({"1, false, false", "3, false, false", "1, true, false", "1, true, true"})
+    @Tag("full")
     void aStoppedChangelogHoldsAGroupIfTheSourceHasMore(int nodes, boolean grown, boolean mirrorDeleted) {
         simulate(1, nodes, () -> {
             Operator other = mirrorElsewhere();

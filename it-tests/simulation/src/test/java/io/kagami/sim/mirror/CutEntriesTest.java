@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A job's topics begin to mirror at different times, and something keeps the later ones from joining the cut. */
@@ -82,6 +83,7 @@ class CutEntriesTest {
     }
 
     @Test
+    @Tag("full")
     void theFirstCutAfterARestoreHasAllItsTopics() {
         simulate(3, "counts,state,plain", () -> {
             ok(world.operator.stop("all"));
@@ -110,6 +112,7 @@ class CutEntriesTest {
     }
 
     @Test
+    @Tag("full")
     void aHangingTransactionInALaterTopicFailsTheCheckButHoldsNoCut() {
         simulate(3, "counts,plain", () -> {
             addStateWithHangingTransaction();

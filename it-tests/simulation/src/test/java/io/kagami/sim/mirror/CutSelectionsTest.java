@@ -177,6 +177,7 @@ class CutSelectionsTest {
 
     @ParameterizedTest
     @CsvSource({"1,COVERED_OFFSETS", "3,CONSISTENT"})
+    @Tag("full")
     void aTopicWithoutTransactionsFailsOverFirst(int nodes, Permit mode) {
         simulate(nodes, Map.of(), () -> {
             tear();
@@ -344,6 +345,7 @@ class CutSelectionsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void anAbsentGroupCoordinatorKeepsNoTopicReadOnly(boolean duringStop) {
         simulate(3, Map.of("offsets.topic.replication.factor", "1", "offsets.topic.num.partitions", "3"), () -> {
             tear();

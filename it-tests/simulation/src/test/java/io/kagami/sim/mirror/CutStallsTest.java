@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Faults that must not hold up the cut, or a failover to it, for ever. */
@@ -61,6 +62,7 @@ class CutStallsTest {
     }
 
     @Test
+    @Tag("full")
     void theReceiptOfAMissedCutWarnsOfChangelogs() {
         simulate(1, 3, Map.of("default.replication.factor", "1"), world -> {
             world.source.create("app-store-changelog", 1);

@@ -137,6 +137,7 @@ class GroupExpiryTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
+    @Tag("full")
     void refusedGroupsAreNamedAndLeaveRoomForMembers(int nodes) {
         simulate(nodes, () -> {
             flood();

@@ -92,6 +92,7 @@ class GroupMoveTest extends GroupMoveFixture {
     }
 
     @Test
+    @Tag("full")
     void aFailoverStartsAWaitingGroupAtTheClampedOffset() {
         simulate(1, 3, () -> {
             source.commit(GROUP, TOPIC, 0, 35, -1);

@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -364,6 +365,7 @@ class GroupOffsetsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"created", "grown", "deleted", "recreated", "excluded"})
+    @Tag("full")
     void aTopicThatChangesDuringARoundCostsNoOtherTopicItsSync(String change) {
         simulate(() -> {
             commitOnSource("billing", "t0", 9);

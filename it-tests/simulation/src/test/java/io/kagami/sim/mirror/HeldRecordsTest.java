@@ -24,6 +24,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -151,6 +152,7 @@ class HeldRecordsTest extends PartitionScenarios {
     }
 
     @Test
+    @Tag("full")
     void compactionStaysHeldThroughEveryCommandAndTheLossOfNodes() {
         simulate(3, Map.of(), () -> {
             change(COMPACT);
@@ -322,6 +324,7 @@ class HeldRecordsTest extends PartitionScenarios {
 
     @ParameterizedTest
     @CsvSource({"3, false", "1, true"})
+    @Tag("full")
     void theClientsOfADrillCannotRemoveHeldRecords(int nodes, boolean compacts) {
         simulate(nodes, Map.of("retention.ms", "900000"), () -> {
             removeByMistake(compacts);
@@ -368,6 +371,7 @@ class HeldRecordsTest extends PartitionScenarios {
         "retention.bytes, 2000, true",
         "retention.bytes, 2000, false"
     })
+    @Tag("full")
     void writesAfterAFailoverDisplaceNoRecordUntilTheHoldEnds(String key, String value, boolean restores) {
         simulate(1, Map.of(key, value, "min.cleanable.dirty.ratio", "0.01"), () -> {
             change(Map.of("cleanup.policy", "delete", "retention.ms", "1000"));
@@ -477,6 +481,7 @@ class HeldRecordsTest extends PartitionScenarios {
     /** The first six offsets were purged before the failover, so they are no loss. */
     @ParameterizedTest
     @CsvSource({"3, 12, 30, 11", "1, 21, 12, 11", "1, 32, 30, 29", "1, 6, 30, -1", "1, 12, 6, -1"})
+    @Tag("full")
     void aRestoreReportsRecordsThatADrillDeletedBeforeTheSourceLostThem(
             int nodes, long drillStart, long sourceStart, long lastLost) {
         simulate(nodes, Map.of(), () -> {
@@ -539,6 +544,7 @@ class HeldRecordsTest extends PartitionScenarios {
         "retention.bytes, 900000, 12, 12, true",
         "retention.bytes, 2000, 12, 12, false"
     })
+    @Tag("full")
     void aRetentionOfTheDestinationExplainsOnlyWhatHasExpired(
             String key, String limit, long drillStart, long sourceStart, boolean lost) {
         settings.put("log.retention.check.interval.ms", "900000");
@@ -555,6 +561,7 @@ class HeldRecordsTest extends PartitionScenarios {
 
     @ParameterizedTest
     @CsvSource({"log.retention.ms, 1000", "log.retention.bytes, 1", "log.cleanup.policy, compact"})
+    @Tag("full")
     void aChangedBrokerDefaultRemovesNoHeldRecord(String key, String value) {
         simulate(1, Map.of(), () -> {
             world.source.defaults.putAll(

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.zip.CRC32C;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -97,6 +98,7 @@ class KnownFindingsTest {
     }
 
     @Test
+    @Tag("full")
     void theWarningOfAStartReachesTheReceiptAndARestoreRepairsIt() {
         simulate(3, Map.of("cleanup.policy", "compact"), () -> {
             drill(() -> world.applications.produce("t0", 0));
@@ -129,6 +131,7 @@ class KnownFindingsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"recopy", "retention", "deletion"})
+    @Tag("full")
     void deletedRecordsStayReportedUntil(String repair) {
         simulate(1, Map.of(), () -> {
             drill(this::deleteTenRecords);
@@ -150,6 +153,7 @@ class KnownFindingsTest {
     }
 
     @Test
+    @Tag("full")
     void aDifferenceStaysUntilItsRangeIsEqualOrItIsAcknowledged() {
         simulate(3, Map.of(), () -> {
             verifyAgainstAnotherRecord();
@@ -192,6 +196,7 @@ class KnownFindingsTest {
     /** The positions are in the base offset, the length, the leader epoch and the record. */
     @ParameterizedTest
     @CsvSource({"3, 7", "3, 11", "3, 15", "3, 70", "1, 15"})
+    @Tag("full")
     void theDamageOfOneReplicaEndsWithItsRepairAlsoIfTheSourceIsThenLost(int nodes, int position) {
         simulate(nodes, Map.of("cleanup.policy", "compact"), () -> {
             byte[] batch = sourceBatch(0).clone();

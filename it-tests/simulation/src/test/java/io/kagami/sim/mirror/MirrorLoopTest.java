@@ -37,6 +37,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -142,6 +143,7 @@ class MirrorLoopTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 4})
+    @Tag("full")
     void everyClusterOfALoopThatIsStartedAtOnceFails(int size) {
         chain(size, sites -> {
             sites.subList(1, size).forEach(Site::stop);

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -56,6 +57,7 @@ class MirrorRecoverTest {
     @EnumSource(
             value = Permit.class,
             names = {"RECOPY", "TRUNCATE_LOCAL"})
+    @Tag("full")
     void aRequestSurvivesACrash(Permit permit) {
         CrashPoint.sweep((world, crash) -> {
             mirrorOneTopic(world);

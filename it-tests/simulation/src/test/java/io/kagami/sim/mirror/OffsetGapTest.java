@@ -109,6 +109,7 @@ class OffsetGapTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 1_000, HUGE})
+    @Tag("full")
     void aConsumerInsideTheGapReadsTheFirstNewRecord(long offsets) {
         MirrorWorld.simulate(1, 3, Map.of(), world -> {
             SourceLog log = mirrored(world);
@@ -206,6 +207,7 @@ class OffsetGapTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void anEstimateCoversASourceThatGoesOnUnseen(boolean restart) {
         MirrorWorld.simulate(world -> {
             world.configs.remove("fetch.max.bytes");

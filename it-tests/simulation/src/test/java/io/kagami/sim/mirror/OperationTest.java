@@ -219,6 +219,7 @@ class OperationTest {
     }
 
     @Test
+    @Tag("full")
     void theCliWaitsWhileThereIsProgressAndGivesUpWithout() {
         mirroring(1, world -> {
             var drain = world.operator.async(() -> world.operator.cli(

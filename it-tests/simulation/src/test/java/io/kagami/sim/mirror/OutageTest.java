@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -175,6 +176,7 @@ class OutageTest {
     }
 
     @Test
+    @Tag("full")
     void m15_anUnreachableSourceIsRetriedEveryFewSecondsAndNothingFailsOrGrows() {
         simulate(world -> {
             mirrored(world, 4);
@@ -249,6 +251,7 @@ class OutageTest {
     }
 
     @Test
+    @Tag("full")
     void m48_overALinkThatFlapsFiftyTimesAllArrivesBetweenTwoFlaps() {
         simulate(world -> {
             mirrored(world, 3);

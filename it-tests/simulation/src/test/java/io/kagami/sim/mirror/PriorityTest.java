@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The topics of {@code priority.topics} catch up first. */
@@ -49,6 +50,7 @@ class PriorityTest {
     }
 
     @Test
+    @Tag("full")
     void nothingElseIsCopiedUntilTheyHaveCaughtUpAlsoAfterAnOutage() {
         simulate(world -> {
             create(world);

@@ -67,6 +67,7 @@ class ProvisionalLagTest {
     }
 
     @Test
+    @Tag("full")
     void steadyMirroringNeedsNoFsyncUntilAMinuteHasPassedOrTheSourceIsLost() {
         simulate(1, 2, world -> {
             List<DiskCall> calls = new ArrayList<>();
@@ -111,6 +112,7 @@ class ProvisionalLagTest {
     }
 
     @Test
+    @Tag("full")
     void theFiguresSurviveTheCoordinatorsPowerFailure() {
         simulate(1, 2, world -> {
             long end = fallBehind(world);

@@ -105,6 +105,7 @@ class RecopyGuardTest {
     }
 
     @Test
+    @Tag("full")
     void aRecopyThatOvertakesAFailoverWithAGapSparesTheOtherTopics() {
         List<Notice> causes = new ArrayList<>();
         for (long delayMs : List.of(0, 2, 5, 10)) {

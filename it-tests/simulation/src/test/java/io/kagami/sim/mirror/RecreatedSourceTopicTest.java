@@ -99,6 +99,7 @@ class RecreatedSourceTopicTest extends PartitionScenarios {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void theOffsetsOfADeletedTopicOutlastTheirRetention(boolean paused) {
         simulate(() -> {
             begin(true);

@@ -22,6 +22,7 @@ import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -342,6 +343,7 @@ class RestoreTest {
     }
 
     @Test
+    @Tag("full")
     void aClusterLosesAnyNodeDuringIt() {
         MirrorWorld.simulate(2, 3, Map.of(), started -> {
             failOver(started, Map.of());
@@ -372,6 +374,7 @@ class RestoreTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
+    @Tag("full")
     void aPatternLeavesOutATopicThatFailedOverMoreThanADayAgoAndHasTakenWrites(int nodes) {
         MirrorWorld.simulate(1, nodes, Map.of(), started -> {
             List.of("t-idle", "t-drilled", "t.moved").forEach(topic -> started.source.create(topic, 2));

@@ -32,6 +32,7 @@ import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -365,6 +366,7 @@ class ShareGroupsTest {
 
     @ParameterizedTest
     @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    @Tag("full")
     void aGroupThatBeginsDuringAPauseIsNamedForThatTopicUntilItIsDeleted(boolean upgraded, boolean deleted) {
         simulateWhole(() -> {
             ok(world.operator.pause("tin"));

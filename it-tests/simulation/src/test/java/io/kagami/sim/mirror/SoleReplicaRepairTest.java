@@ -128,6 +128,7 @@ class SoleReplicaRepairTest extends DamageScenarios {
 
     @ParameterizedTest
     @ValueSource(strings = {".log", ""})
+    @Tag("full")
     void aFirstSegmentThatIsLostWithItsMarkDoesNotPassForDeleted(String suffix) {
         onOneNode(() -> {
             awaitCheckpoint();
@@ -144,6 +145,7 @@ class SoleReplicaRepairTest extends DamageScenarios {
     }
 
     @Test
+    @Tag("full")
     void damageInASegmentThatNeverRolledDoesNotPassForATornWrite() {
         simulate(() -> {
             world.source.holes = 0;

@@ -49,6 +49,7 @@ class SourceReadersTest extends GroupMoveFixture {
     }
 
     @Test
+    @Tag("full")
     void aDrainWaitsForAReaderWithoutMembershipButNotForAnUnrelatedRebalance() {
         simulate(2, 1, () -> {
             leaveSource(7);

@@ -131,6 +131,7 @@ class SourceTailTest {
 
     @ParameterizedTest
     @EnumSource(names = {"LATEST_OFFSETS", "OFFSET_GAP"})
+    @Tag("full")
     void aTailIsCountedUntilItIsSavedWithReadRights(Permit permit) {
         simulate(1, () -> {
             for (AclOperation operation :
@@ -160,6 +161,7 @@ class SourceTailTest {
     }
 
     @Test
+    @Tag("full")
     void aNewCoordinatorKnowsTheCountAndWhatIsSavedWithoutTheSource() {
         simulate(3, () -> {
             mirror();
@@ -483,6 +485,7 @@ class SourceTailTest {
     }
 
     @Test
+    @Tag("full")
     void aPushKeepsTheSavedTailApartAfterARestart() {
         simulate(3, () -> {
             mirror();

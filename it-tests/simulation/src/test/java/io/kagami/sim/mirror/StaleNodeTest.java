@@ -16,6 +16,7 @@ import java.util.concurrent.Callable;
 import java.util.function.BiConsumer;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node that missed a failover must not pass off its own state as current. */
@@ -72,6 +73,7 @@ class StaleNodeTest {
     }
 
     @Test
+    @Tag("full")
     void aResumedCoordinatorChecksNoStoppedTopic() {
         afterAMissedFailover(OwnTopics.MIRROR_STATE, (world, former) -> {
             var response = sendAndResume(world, former, () -> world.operator.check("t0"));
@@ -82,6 +84,7 @@ class StaleNodeTest {
     }
 
     @Test
+    @Tag("full")
     void aResumedLedgerLeaderHasTheReceipt() {
         afterAMissedFailover(OwnTopics.MIRROR_LEDGER, (world, former) -> {
             var response = sendAndResume(world, former, () -> receipts(world));
@@ -91,6 +94,7 @@ class StaleNodeTest {
     }
 
     @Test
+    @Tag("full")
     void aNodeWithoutAQuorumRespondsAndSaysSo() {
         afterAMissedFailover(OwnTopics.MIRROR_LEDGER, (world, former) -> {
             world.world.nodes().stream()

@@ -21,6 +21,7 @@ import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.Drive;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -171,6 +172,7 @@ class StopTest {
     }
 
     @Test
+    @Tag("full")
     void everyStopOfATopicIsANewOneWhateverCrashesOrFails() {
         simulate(2, world -> {
             mirrored(world).appendTransactional(7);

@@ -28,6 +28,7 @@ import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -98,6 +99,7 @@ class StoredFailoverTest {
     }
 
     @Test
+    @Tag("full")
     void aPlainFailoverGetsTheStoredChoiceAndADrainDoesNot() {
         simulate(1, world -> {
             mirror(world, Map.of(MODE, "consistent", GAP, "500"));
@@ -140,6 +142,7 @@ class StoredFailoverTest {
     }
 
     @Test
+    @Tag("full")
     void anotherCoordinatorResumesTheSameFailoverAlthoughTheConfigsHaveChanged() {
         simulate(1, 3, Map.of(), world -> {
             mirror(world, Map.of(MODE, "consistent", GAP, "500", "failover.consistent", "true"));
@@ -170,6 +173,7 @@ class StoredFailoverTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("full")
     void aCutThatDiscardsMoreThanAMinuteNeedsAFlag(boolean toCut) {
         simulate(1, world -> {
             TransactionalId bank = mirror(world, Map.of(MODE, "consistent"));
@@ -206,6 +210,7 @@ class StoredFailoverTest {
     }
 
     @Test
+    @Tag("full")
     void longTransactionsNeedNoFlag() {
         simulate(1, world -> {
             TransactionalId bank = mirror(world, Map.of(MODE, "consistent"));

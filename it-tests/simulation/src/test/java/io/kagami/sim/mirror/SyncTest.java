@@ -48,6 +48,7 @@ class SyncTest {
     /** One request at a time to each broker would take 20 seconds. */
     @ParameterizedTest
     @ValueSource(ints = {10, 17})
+    @Tag("full")
     void theOffsetsOfManySelectedGroupsAreSyncedConcurrently(int fetchVersion) {
         simulate(world -> {
             world.source.fetchVersion = fetchVersion;
@@ -164,6 +165,7 @@ class SyncTest {
 
     /** The auditor checks that no offset is ever beyond the log or its leader epoch. */
     @Test
+    @Tag("full")
     void afterRandomEventsTheOffsetsEqualThoseOfTheSource() {
         simulate(3, world -> {
             world.source.fetchVersion = world.random.nextBoolean() ? 10 : 17;

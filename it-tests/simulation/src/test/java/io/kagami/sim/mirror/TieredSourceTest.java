@@ -15,6 +15,7 @@ import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDi
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -30,6 +31,7 @@ class TieredSourceTest {
         "9, 100, 70, 70,",
         "7, 400, 70, 70,"
     })
+    @Tag("full")
     void aPlanEstimatesTheRemoteBytesOrCallsThemUnknown(
             int listOffsetsVersion, long localStart, long localBytes, String planned, String code) {
         simulate(world -> {

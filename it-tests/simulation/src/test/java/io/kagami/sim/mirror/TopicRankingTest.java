@@ -19,6 +19,7 @@ import java.io.Writer;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -36,6 +37,7 @@ class TopicRankingTest {
     }
 
     @Test
+    @Tag("full")
     void everyViewListsTheTopicsInTheSameOrder() {
         simulate(world -> {
             for (String topic : List.of("t0", "t1", "t2", "t3", "t4")) {

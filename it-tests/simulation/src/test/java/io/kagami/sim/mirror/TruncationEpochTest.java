@@ -8,6 +8,7 @@ import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.world.Drive;
 import io.kagami.sim.world.Node;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -30,6 +31,7 @@ class TruncationEpochTest extends PartitionScenarios {
 
     @ParameterizedTest
     @EnumSource(Interruption.class)
+    @Tag("full")
     void theEpochRisesBeforeTruncatedOffsetsAreRewritten(Interruption interruption) {
         simulate(() -> {
             world.source.holes = 0;
@@ -56,6 +58,7 @@ class TruncationEpochTest extends PartitionScenarios {
     }
 
     @Test
+    @Tag("full")
     void aFollowerDoesNotFetchWhatItsLeaderIsStillTruncating() {
         simulate(1, 3, () -> {
             world.source.holes = 0;

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -369,6 +370,7 @@ class UnreadDeletionTest extends PartitionScenarios {
         "LAG, 1, 12, 0-9 10-11, ''",
         "LAG, 3, 15, 0-9, 10-14"
     })
+    @Tag("full")
     void aDeletionBeyondTheMirroredEndNamesAllUnreadRecords(
             Absence absence, int nodes, long offset, String unread, String lost) {
         simulate(1, nodes, () -> {
@@ -396,6 +398,7 @@ class UnreadDeletionTest extends PartitionScenarios {
         "t0, retention.bytes, 5000, 6, ''",
         "t0, retention.bytes, 9000, 6, 0-9"
     })
+    @Tag("full")
     void aPurgeOrRetentionDuringADrillIsOnlyAGap(String name, String key, String value, long committed, String unread) {
         topic = name;
         simulate(() -> {

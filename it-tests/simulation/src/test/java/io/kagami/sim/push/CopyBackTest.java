@@ -48,6 +48,7 @@ class CopyBackTest {
 
     @ParameterizedTest
     @EnumSource(Kind.class)
+    @Tag("full")
     void aFailoverHasEveryRecordAndCanPushItAgain(Kind kind) {
         simulate(world -> {
             EarlyOutage outage = handedOver(world);
@@ -141,6 +142,7 @@ class CopyBackTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
+    @Tag("full")
     void aNewCoordinatorSetsNoGroupBackBehindTheHandover(int nodes) {
         simulate(nodes, world -> {
             world.mirror.configs.put("groups.sync.interval.ms", "600000");
@@ -222,6 +224,7 @@ class CopyBackTest {
     }
 
     @Test
+    @Tag("full")
     void aRestoreAcceptsTheLossAndSalvagesTheRecords() {
         simulate(world -> {
             EarlyOutage outage = handedOver(world);
@@ -248,6 +251,7 @@ class CopyBackTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 120_000})
+    @Tag("full")
     void aTopicThatWasNeverMirroredIsRestoredWhole(int startOffset) {
         simulate(world -> {
             world.createLocalTopic(startOffset);

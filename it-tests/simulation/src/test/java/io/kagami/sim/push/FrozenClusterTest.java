@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -93,6 +94,7 @@ class FrozenClusterTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
+    @Tag("full")
     void theSourceIsFollowedOnlyAfterAConfirmedTakeOver(int nodes) {
         simulate(nodes, world -> {
             spoil(world);

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -54,6 +55,7 @@ class HandoverGroupsTest {
         "false, 1, 2, 3, 2, HANDOVER_OFFSETS_CHANGED",
         "true, 1, 4, 3, 4, HANDOVER_OFFSETS_CHANGED"
     })
+    @Tag("full")
     void onlyAnOffsetThatThePushHasSeenIsReplaced(
             boolean tail, long before, Long during, long own, long result, StatusCode named) {
         simulate(world -> {

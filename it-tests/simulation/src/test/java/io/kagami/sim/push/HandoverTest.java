@@ -57,6 +57,7 @@ class HandoverTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 50, 120_000})
+    @Tag("full")
     void aTopicOfNoMirrorIsHandedOver(int startOffset) {
         simulate(world -> {
             world.createLocalTopic(startOffset);
@@ -171,6 +172,7 @@ class HandoverTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void theOnlyCopyOfRecordsThatTheTargetHasDeletedIsKept(boolean duringPush) {
         simulate(world -> {
             world.mirrorTopic();
@@ -312,6 +314,7 @@ class HandoverTest {
 
     @ParameterizedTest
     @EnumSource(names = {"RESTORING", "HANDED_OVER"})
+    @Tag("full")
     void aTargetThatLosesRecordsAfterTheComparisonGetsNoTopic(Push.Stage stage) {
         simulate(world -> shortenTargetAt(world, stage));
     }
@@ -338,6 +341,7 @@ class HandoverTest {
     }
 
     @Test
+    @Tag("full")
     void noTopicIsReportedAsHandedOverBeforeTheLastOne() {
         simulate(world -> {
             String both = TOPIC + ",t1";

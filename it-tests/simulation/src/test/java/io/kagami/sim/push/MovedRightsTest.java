@@ -70,6 +70,7 @@ class MovedRightsTest {
 
     @ParameterizedTest
     @CsvSource({"WRITE, false", "ALL, false", "WRITE, true", "ALL, true"})
+    @Tag("full")
     void aRevokedAllowStaysOnlyForTheMovedTopicUntilItReturns(AclOperation operation, boolean forwarded) {
         simulate(world -> {
             Acl allow = prefixed(operation, ALLOW);
@@ -86,6 +87,7 @@ class MovedRightsTest {
 
     @ParameterizedTest
     @CsvSource({"WRITE, false", "ALL, false", "WRITE, true"})
+    @Tag("full")
     void aNewDenyReachesOnlyTheOtherTopics(AclOperation operation, boolean forwarded) {
         simulate(world -> {
             Acl allow = prefixed(AclOperation.ALL, ALLOW);
@@ -113,6 +115,7 @@ class MovedRightsTest {
     }
 
     @Test
+    @Tag("full")
     void aMovedWriterKeepsItsTransactionsAndItsNewTopics() {
         simulate(world -> {
             Acl allow = prefixed(AclOperation.WRITE, ALLOW);
@@ -153,6 +156,7 @@ class MovedRightsTest {
     }
 
     @Test
+    @Tag("full")
     void aDenyIsSyncedWithANewAllowThatItRestricts() {
         simulate(world -> {
             Acl deny = prefixed(AclOperation.WRITE, DENY);

@@ -65,6 +65,7 @@ class PushTest {
     }
 
     @Test
+    @Tag("full")
     void noBatchOvertakesARejectedOneAfterTheProducerStateHasExpired() {
         simulate(PushTest::rejectOldRecords);
     }
@@ -133,6 +134,7 @@ class PushTest {
     }
 
     @Test
+    @Tag("full")
     void recordsThatTheTargetHasLostArePushedAgainOnRequest() {
         simulate(world -> {
             world.pushDrainedTopic();
@@ -411,6 +413,7 @@ class PushTest {
     }
 
     @Test
+    @Tag("full")
     void aChangedRecordFailsTheHandover() {
         simulate(PushTest::handOverChangedRecord);
     }

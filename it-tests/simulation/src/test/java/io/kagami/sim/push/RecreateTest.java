@@ -23,6 +23,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -89,6 +90,7 @@ class RecreateTest {
 
     @ParameterizedTest
     @CsvSource({"DELETE_TOPICS, false", "DELETE_TOPICS, true", "OFFSET_COMMIT, false"})
+    @Tag("full")
     void aCrashLosesNothing(ApiKeys crashAt, boolean autoCreated) {
         simulate(world -> {
             long common = failOver(world);
@@ -182,6 +184,7 @@ class RecreateTest {
 
     @ParameterizedTest
     @CsvSource({"cleanup.policy, compact", "max.message.bytes, 2000", "segment.bytes, 1048576"})
+    @Tag("full")
     void recordsFromBeforeAConfigChangeArePushed(String key, String value) {
         simulate(world -> {
             world.configs.put("max.message.bytes", "2000000");

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TargetSafetyTest {
     @ParameterizedTest
     @CsvSource({"retention.ms, 3600000", "retention.bytes, 1000000", "cleanup.policy, 'compact,delete'"})
+    @Tag("full")
     void aConfigThatDeletesRecordsReachesTheTargetOnlyWhenItIsAccepted(String key, String value) {
         simulate(world -> {
             world.configs.put("retention.ms", "-1");
@@ -46,6 +47,7 @@ class TargetSafetyTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void aConfigThatSomebodySetsDuringThePushStays(boolean handOver) {
         simulate(world -> {
             world.configs.put("segment.ms", "5000");
@@ -122,6 +124,7 @@ class TargetSafetyTest {
     }
 
     @Test
+    @Tag("full")
     void aForeignConfigThatWouldAlterRecordsHoldsThePush() {
         simulate(world -> {
             world.pushDrainedTopic();
@@ -161,6 +164,7 @@ class TargetSafetyTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void aTopicThatAClientCreatesFirstIsRepairedOrRefused(boolean oneReplica) {
         simulate(world -> {
             world.configs.put("min.insync.replicas", "2");

@@ -108,6 +108,7 @@ class UndoTest {
     }
 
     @Test
+    @Tag("full")
     void aRecreatedTopicIsReplacedAndAGroupAtTheLogStartKeepsItsOffset() {
         simulate(world -> {
             long offset = mirror(world);
@@ -125,6 +126,7 @@ class UndoTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void recordsThatAWrongRetentionDeletedReturn(boolean reverted) {
         simulate(world -> {
             long offset = mirror(world);

@@ -57,12 +57,14 @@ class DeadNodesTest {
     }
 
     @Test
+    @Tag("full")
     void aKilledBrokerOutsideTheQuorumIsFencedAtOnce() {
         simulate(5, world -> assertFencedAtOnce(world, world.node(5)));
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void silenceNeedsTheSessionTimeout(boolean leader) {
         simulate(3, world -> {
             Node victim = voter(world, leader);
