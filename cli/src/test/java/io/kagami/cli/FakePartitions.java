@@ -74,6 +74,7 @@ public final class FakePartitions implements ClusterClient {
     public boolean forgetsProducers;
     public boolean deniesReads;
     public long startOffset;
+    public String clusterId = "c";
 
     /** As JSON; null for a cluster that is not Kagami. */
     public List<String> receipts;
@@ -214,7 +215,7 @@ public final class FakePartitions implements ClusterClient {
             infos.add(new PartitionInfo(p, (short) 0, 1, 0));
         }
         return CompletableFuture.completedFuture(new ClusterMetadata(
-                "c",
+                clusterId,
                 1,
                 Map.of(1, NODE),
                 Map.of(TOPIC, new ClusterMetadata.Topic(TOPIC, Uuid.ZERO_UUID, false, (short) 0, infos)),

@@ -5,10 +5,7 @@ import io.kagami.cli.wire.LeaderReader;
 import io.kagami.cli.wire.PartitionWriter.Position;
 import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.records.BatchView;
-import io.kagami.protocol.records.RecordBatches;
-import java.util.List;
 import java.util.function.Consumer;
-import org.apache.kafka.common.IsolationLevel;
 
 /** Finds in a partition's log what has become of a write that got no response, by its producer ID and sequence numbers. */
 record InterruptedWrite(LeaderReader partition, Position position, int count) {
@@ -24,12 +21,7 @@ record InterruptedWrite(LeaderReader partition, Position position, int count) {
         long end = partition.highWatermark();
         int found = 0;
         for (long offset = Math.max(start, position.offset()); offset < end && found < count; ) {
-            List<BatchView> batches = partition
-                    .fetch(offset, -1, IsolationLevel.READ_UNCOMMITTED)
-                    .map(data -> RecordBatches.of(RecordBatches.bytes(data.records())))
-                    .filter(whole -> !whole.isEmpty())
-                    .orElseThrow(() -> new Refused("The log has changed while it was read."));
-            for (BatchView batch : batches) {
+            for (BatchView batch : partition.batches(offset)) {
                 if (batch.producerId() == position.producerId()) {
                     found = upTo(batch.baseSequence() + batch.lastOffset() - batch.baseOffset());
                 }

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,6 +29,7 @@ import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
@@ -42,6 +44,9 @@ final class ProduceJournal implements AutoCloseable {
     private static final int RECORD_BYTES = Long.BYTES + Integer.BYTES;
     private static final int CHECKSUM_BYTES = Integer.BYTES;
 
+    /** A record, with its offset in the salvage file. */
+    record Identity(long offset, int checksum) {}
+
     private record Write(Position position, int count, long firstOffset, long lastOffset, long recordsAt) {}
 
     /** The first {@code count} records of the write are in the partition. */
@@ -51,6 +56,7 @@ final class ProduceJournal implements AutoCloseable {
     private final FileChannel channel;
     private final boolean writable;
     private final List<Stored> stored = new ArrayList<>();
+    private final List<ProduceJournal> namesakes = new ArrayList<>();
     private Write pending;
     private long end;
 
@@ -63,16 +69,31 @@ final class ProduceJournal implements AutoCloseable {
     /**
      * The journal is hidden, so that DIRECTORY/* still names only salvage files. For a read-only directory, it is in the user's home.
      *
-     * @param target identifies the cluster, the topic and the partition
+     * @param topic identifies the cluster and the topic
+     * @param partition the topic's name and the partition's number
      */
-    static Path locate(Path directory, String target, Path home) {
-        Path beside = directory.resolve(nameOf(target));
-        Path atHome = home.resolve(".local/state/kagami").resolve(nameOf(directory.normalize() + "/" + target));
-        return Files.exists(beside) || (Files.isWritable(directory) && !Files.exists(atHome)) ? beside : atHome;
+    static Path locate(Path directory, String topic, String partition, Path home) {
+        String target = topic + "/" + partition;
+        Path state = home.resolve(".local/state/kagami");
+        Path beside = directory.resolve(nameOf(partition) + "." + idOf(topic));
+        Path atHome = state.resolve(nameOf(directory.normalize() + "/" + partition) + "." + idOf(topic));
+        // Format version 9 had the first two names.
+        return Stream.of(
+                        directory.resolve(nameOf(target)),
+                        state.resolve(nameOf(directory.normalize() + "/" + target)),
+                        beside,
+                        atHome)
+                .filter(Files::exists)
+                .findFirst()
+                .orElse(Files.isWritable(directory) ? beside : atHome);
     }
 
     private static String nameOf(String key) {
-        return ".produced-" + UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8));
+        return ".produced-" + idOf(key);
+    }
+
+    private static UUID idOf(String key) {
+        return UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8));
     }
 
     /** The caller must {@link #load} the result. */
@@ -135,8 +156,56 @@ final class ProduceJournal implements AutoCloseable {
         }
     }
 
+    /** Also skips what has reached the partition from one of the same name, in another cluster or in an earlier topic. */
+    void addNamesakes(CopiedWrites partition) {
+        String name = file.getFileName().toString();
+        String prefix = name.substring(0, name.lastIndexOf('.') + 1);
+        if (prefix.length() == 1 || !Files.isDirectory(file.getParent())) {
+            return;
+        }
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(file.getParent(), prefix + "*")) {
+            for (Path other : files) {
+                if (!other.equals(file)) {
+                    ProduceJournal namesake = open(other, false);
+                    namesakes.add(namesake);
+                    namesake.load((position, count) -> count);
+                    namesake.retainCopied(partition);
+                }
+            }
+        } catch (IOException e) {
+            throw failed(e);
+        }
+    }
+
+    /**
+     * Forgets the records that another log lacks. That log may be a copy of the journal's partition up to some offset, so the last record that it
+     * has vouches for all earlier ones, even if retention or compaction has removed them.
+     */
+    private void retainCopied(CopiedWrites copy) {
+        for (Position next = null; !stored.isEmpty(); ) {
+            Stored last = stored.remove(stored.size() - 1);
+            int count = copy.count(last.write().position(), next, identities(last));
+            if (count > 0) {
+                stored.add(new Stored(last.write(), count));
+                return;
+            }
+            next = last.write().position();
+        }
+    }
+
+    private List<Identity> identities(Stored write) {
+        ByteBuffer records = read(write.write().recordsAt(), write.write().count() * RECORD_BYTES);
+        return Stream.generate(() -> new Identity(records.getLong(), records.getInt()))
+                .limit(write.count())
+                .toList();
+    }
+
     /** Tests whether a record had been produced before this call. The records must be tested in offset order, which bounds the memory. */
     Predicate<RecordView> produced() {
+        return namesakes.stream().map(ProduceJournal::produced).reduce(ownRecords(), Predicate::or);
+    }
+
+    private Predicate<RecordView> ownRecords() {
         Queue<Stored> ahead = new PriorityQueue<>(
                 Comparator.comparingLong(each -> each.write().firstOffset()));
         ahead.addAll(stored);
@@ -145,13 +214,9 @@ final class ProduceJournal implements AutoCloseable {
             while (!ahead.isEmpty() && ahead.peek().write().firstOffset() <= record.offset()) {
                 Stored next = ahead.remove();
                 if (next.write().lastOffset() >= record.offset()) {
-                    ByteBuffer records =
-                            read(next.write().recordsAt(), next.write().count() * RECORD_BYTES);
-                    for (int i = 0; i < next.count(); i++) {
-                        checksums
-                                .computeIfAbsent(records.getLong(), offset -> new HashSet<>())
-                                .add(records.getInt());
-                    }
+                    identities(next).forEach(each -> checksums
+                            .computeIfAbsent(each.offset(), offset -> new HashSet<>())
+                            .add(each.checksum()));
                 }
             }
             checksums.headMap(record.offset()).clear();
@@ -262,6 +327,7 @@ final class ProduceJournal implements AutoCloseable {
 
     @Override
     public void close() {
+        namesakes.forEach(ProduceJournal::close);
         try {
             if (channel != null) {
                 channel.close();

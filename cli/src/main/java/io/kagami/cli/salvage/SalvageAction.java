@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -95,7 +96,8 @@ public final class SalvageAction extends MirrorAction {
                 (result, context) -> result.causes().isEmpty()
                         ? Stream.of(Wire.sentence(result.errorCode(), result.errorMessage()))
                         : result.causes().stream()
-                                .filter(cause -> !cause.is(StatusCode.TAIL_SAVED))
+                                .filter(cause ->
+                                        !cause.is(StatusCode.TAIL_SAVED) && !cause.is(StatusCode.TAIL_RECOMPUTED))
                                 .map(cause -> cause.text(context)),
                 context());
         notes.lines("kagami: topic ").forEach(screen::printError);
@@ -162,8 +164,12 @@ public final class SalvageAction extends MirrorAction {
                         ? "No stopped topic of mirror " + mirror + " was compared with the source."
                         : "Saved " + Numbers.of(records(), "new record") + " of "
                                 + Numbers.of(saved.size(), "stopped topic") + "."));
-        List<String> commands = files.commands(this::suggest, clusterId, topic -> results.get(topic).causes().stream()
-                .anyMatch(cause -> cause.is(StatusCode.TAIL_RECOMPUTED)));
+        Predicate<String> recomputed =
+                topic -> results.get(topic).causes().stream().anyMatch(cause -> cause.is(StatusCode.TAIL_RECOMPUTED));
+        List<String> commands = files.commands(this::suggest, clusterId, recomputed);
+        if (results.keySet().stream().filter(files::has).anyMatch(recomputed)) {
+            print(screen.fit("Note: " + StatusCode.TAIL_RECOMPUTED.of().text() + "."));
+        }
         if (!commands.isEmpty()) {
             print(
                     screen.fit(

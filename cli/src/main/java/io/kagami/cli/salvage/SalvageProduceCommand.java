@@ -301,10 +301,13 @@ public final class SalvageProduceCommand implements Callable<Integer> {
                             .findAny()
                             .orElseThrow(),
                     screen::printError);
-            String target = metadata.clusterId() + "/" + known.topicId() + "/" + writer;
+
             Path file = job.records().file().toAbsolutePath();
-            this.journalFile =
-                    ProduceJournal.locate(file.getParent(), target, Path.of(System.getProperty("user.home")));
+            this.journalFile = ProduceJournal.locate(
+                    file.getParent(),
+                    metadata.clusterId() + "/" + known.topicId(),
+                    writer.toString(),
+                    Path.of(System.getProperty("user.home")));
             Matcher log = logOf(file);
             this.toOrigin = !log.matches()
                     || log.group(1) == null
@@ -314,6 +317,7 @@ public final class SalvageProduceCommand implements Callable<Integer> {
 
         private MissingRecords select(ProduceJournal journal) {
             journal.load(this::outcomeOf);
+            journal.addNamesakes(new CopiedWrites(reader));
             return new MissingRecords(
                     journal.produced(),
                     toOrigin
@@ -362,7 +366,9 @@ public final class SalvageProduceCommand implements Callable<Integer> {
                 panel.erase();
             }
             printSkipped(
-                    Skip.PRODUCED_EARLIER, " that " + writer + " has already received, according to " + journalFile);
+                    Skip.PRODUCED_EARLIER,
+                    " that " + writer + " has already received, according to the journals in "
+                            + journalFile.getParent());
             printSkipped(Skip.AT_ORIGINAL_OFFSET, " that " + writer + " has at the original offsets");
             printSkipped(
                     Skip.TRANSACTION,

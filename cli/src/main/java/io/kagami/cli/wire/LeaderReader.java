@@ -6,6 +6,7 @@ import io.kagami.protocol.client.admin.LogCalls;
 import io.kagami.protocol.client.admin.OffsetCalls;
 import io.kagami.protocol.client.admin.OffsetQuery;
 import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.RecordBatches;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -129,6 +130,14 @@ public final class LeaderReader {
                             .setPartitions(List.of(wanted))));
             return wire.ask(partition.leader(), request, reply -> read((FetchResponseData) reply.body(), offset));
         });
+    }
+
+    /** Returns at least one batch, including those of aborted and open transactions. */
+    public List<BatchView> batches(long offset) {
+        return fetch(offset, -1, IsolationLevel.READ_UNCOMMITTED)
+                .map(data -> RecordBatches.of(RecordBatches.bytes(data.records())))
+                .filter(whole -> !whole.isEmpty())
+                .orElseThrow(() -> new Refused("The log has changed while it was read."));
     }
 
     private static Optional<PartitionData> read(FetchResponseData response, long offset) {

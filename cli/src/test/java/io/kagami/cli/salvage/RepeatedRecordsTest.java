@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
 import org.junit.jupiter.api.Test;
@@ -161,6 +162,36 @@ class RepeatedRecordsTest {
         assertThat(values()).containsExactly("other", "equal", "equal");
     }
 
+    /** The copy ends after {@code copied} records, and compaction has removed the first. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2, 3})
+    void recordsThatACopyOfTheTopicHasAreSkipped(int copied) throws IOException {
+        List<String> salvaged = List.of("a", "b", "c");
+        save("t-0", "", plain(10, "a"), plain(11, "b"), plain(12, "c"));
+        assertThat(produce("--yes")).isZero();
+
+        FakePartitions copy = new FakePartitions(1);
+        copy.clusterId = "recovered";
+        for (int offset = 0; offset < copied; offset++) {
+            copy.append(plain(offset, offset == 0 ? "other" : salvaged.get(offset)));
+        }
+        ShellRun other = new ShellRun(copy);
+        for (int run = 0; run < 2; run++) {
+            assertThat(other.run("salvage", "produce", file.toString(), "--topic=t", "--yes"))
+                    .isZero();
+        }
+        assertThat(copy.stored.subList(copied, copy.stored.size()))
+                .map(line -> line.substring(line.indexOf('=') + 1))
+                .isEqualTo(salvaged.subList(copied, 3));
+    }
+
+    @Test
+    void aJournalOfFormat9StaysInUse() throws IOException {
+        Path journal = Files.createFile(dir.resolve(".produced-" + UUID.nameUUIDFromBytes("c/id/t-0".getBytes(UTF_8))));
+        assertThat(ProduceJournal.locate(dir, "c/id", "t-0", dir.resolve("home")))
+                .isEqualTo(journal);
+    }
+
     @Test
     void aCommitAfterDamageDoesNotCoverTheRecordsBeforeIt() throws IOException {
         save("t-0", "-recovery", transactional(10, "its marker is lost"), transactional(12, "committed"), commit(13));
@@ -181,12 +212,12 @@ class RepeatedRecordsTest {
     void aJournalStaysInTheHomeOnceItsDirectoryWasNotWritable() throws IOException {
         Path files = dir.resolve("t-0");
         Path home = dir.resolve("home");
-        Path journal = ProduceJournal.locate(files, "target", home);
+        Path journal = ProduceJournal.locate(files, "topic", "t-0", home);
         assertThat(journal).startsWithRaw(home);
         ProduceJournal.open(journal, true).close();
 
         Files.createDirectory(files);
-        assertThat(ProduceJournal.locate(files, "target", home)).isEqualTo(journal);
-        assertThat(ProduceJournal.locate(files, "another target", home)).hasParentRaw(files);
+        assertThat(ProduceJournal.locate(files, "topic", "t-0", home)).isEqualTo(journal);
+        assertThat(ProduceJournal.locate(files, "another topic", "t-0", home)).hasParentRaw(files);
     }
 }
