@@ -8,6 +8,7 @@ import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Ledger;
+import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.status.CommandText;
 import java.util.ArrayList;
@@ -20,6 +21,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** {@code kagami ledger}: what mirrors could not copy, and what was cut. */
@@ -53,6 +55,12 @@ public final class LedgerCommand implements Callable<Integer> {
             description = "Acknowledge the listed entries. They stay in the ledger, but no longer cause warnings.")
     private boolean acknowledge;
 
+    @Option(
+            names = "--lost-objects",
+            description =
+                    "Also acknowledge lost offloaded objects. Consumers skip those that are still missing. May lose data.")
+    private boolean lostObjects;
+
     @Option(names = "--json", description = "Print JSON.")
     private boolean json;
 
@@ -75,6 +83,9 @@ public final class LedgerCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        if (lostObjects && !acknowledge) {
+            throw new ParameterException(spec.commandLine(), "--lost-objects requires --acknowledge");
+        }
         Predicate<String> wanted = wanted();
         List<Map<String, Object>> entries = new ArrayList<>();
         try (Wire wire = connection.connect(clusters)) {
@@ -92,6 +103,15 @@ public final class LedgerCommand implements Callable<Integer> {
                 print(entries);
             }
         }
+        long objects = LedgerSummary.unacknowledged(entries).stream()
+                .filter(entry -> isOwn(entry) && !isSelected(entry))
+                .count();
+        if (acknowledge && objects > 0) {
+            throw new Refused(
+                    "Not acknowledged: " + LedgerSummary.count((int) objects, "")
+                            + " of lost offloaded objects. Restore the objects if you can, for example from their versions, and wait until the check no longer"
+                            + " reports DAMAGE_PENDING. Then add --lost-objects. Consumers skip the offsets of an object that is still missing for good.");
+        }
         return ExitCode.DONE;
     }
 
@@ -107,7 +127,8 @@ public final class LedgerCommand implements Callable<Integer> {
     }
 
     private Answer acknowledgement(Ledger ledger, List<Map<String, Object>> entries) {
-        List<Map<String, Object>> own = entries.stream().filter(this::isOwn).toList();
+        List<Map<String, Object>> own =
+                entries.stream().filter(this::isSelected).toList();
         List<Map<String, Object>> open = LedgerSummary.unacknowledged(own);
         ledger.acknowledge(own);
         Answer answer = new LedgerSummary(screen, mirror)
@@ -133,6 +154,11 @@ public final class LedgerCommand implements Callable<Integer> {
         return mirror == null || mirror.equals(entry.get("mirror"));
     }
 
+    /** Acknowledging a lost object gives up its records, so a routine clean-up must not include it. */
+    private boolean isSelected(Map<String, Object> entry) {
+        return isOwn(entry) && (lostObjects || !entry.containsKey("object"));
+    }
+
     /** This command with the same topics. */
     private String suggest(String ofMirror, String options) {
         String selection = topics.stream()
@@ -144,16 +170,15 @@ public final class LedgerCommand implements Callable<Integer> {
 
     /** The entries are printed even after a failure, because some may be acknowledged by then. */
     private void acknowledge(Ledger ledger, List<Map<String, Object>> entries) {
-        Map<Boolean, List<Map<String, Object>>> selected =
-                entries.stream().collect(Collectors.partitioningBy(this::isOwn));
+
         int count;
         try {
-            count = ledger.acknowledge(selected.get(true));
+            count = ledger.acknowledge(entries.stream().filter(this::isSelected).toList());
         } finally {
             print(entries);
         }
         screen.err().println("Acknowledged " + count + (count == 1 ? " entry." : " entries."));
-        if (selected.get(false).stream().anyMatch(entry -> !entry.containsKey(Ledger.ACKNOWLEDGED))) {
+        if (!LedgerSummary.unacknowledged(entries).stream().allMatch(this::isOwn)) {
             screen.err().println("To acknowledge the entries of the whole cluster too, leave out --mirror.");
         }
     }

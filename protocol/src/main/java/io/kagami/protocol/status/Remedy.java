@@ -159,7 +159,7 @@ public enum Remedy {
                     + " If it waits for the source, start that or fail over"),
     ACKNOWLEDGE_LOSS("Review the loss with `kagami ledger`, and then add --acknowledge"),
     BRING_OBJECT_BACK(
-            "`kagami ledger` names the object. Bring it back, for example from its versions, before you add --acknowledge. Otherwise that makes consumers skip those offsets for good"),
+            "`kagami ledger` names the object. Bring it back, for example from its versions, before you add --acknowledge --lost-objects. Otherwise that makes consumers skip those offsets for good"),
     REVIEW_RECOVERY_FILE(
             "Unless another replica or the source had these records, the file is their last copy. Review it, and then move it out of the log directory"),
     FIX_DISK_AND_SCRUB("Check the node's disk and its log, and then run `kagami storage scrub`"),
@@ -170,7 +170,7 @@ public enum Remedy {
     RESTORE_BUCKET(
             "Check bucket.endpoint or the mount, and bring the objects back from their versions if they are missing"),
     COPY_INHERITED(
-            "Give that name to the recovered point again, with the command bucket pin. Otherwise the risk ends when the cluster has copied the records, which a frozen one does after its take-over"),
+            "Pin the recovered point again with `kagami bucket pin {pin} --at POINT --config FILE`. Otherwise the risk ends when the cluster has copied the records, which a frozen one does after its take-over"),
     CONFIRM_EMPTIED(
             "Check bucket.endpoint or the mount, and bring the objects back from their versions. If they are gone for good, store a small object named {marker} there, which starts their repair"),
     ALIGN_BUCKET_URL(

@@ -170,7 +170,12 @@ class OffloadRepairTest {
             assertThat(site.head().facts().lost().any()).isFalse();
             site.bucket.awaitPoint();
 
-            command(site, "ledger", "--acknowledge");
+            assertThat(mirror.operator.cli("ledger", "--acknowledge").exitCode())
+                    .isEqualTo(1);
+            mirror.run(10_000);
+            assertThat(site.head().facts().lost().any()).isFalse();
+
+            command(site, "ledger", "--acknowledge", "--lost-objects");
             awaitReplaced(site, lost);
             assertThat(mirror.ledger())
                     .singleElement()
