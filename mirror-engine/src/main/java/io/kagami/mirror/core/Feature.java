@@ -59,7 +59,9 @@ public enum Feature {
     /** A held topic stores the cleanup policy of its source. */
     SOURCE_POLICY(8),
     /** A topic lists the overrides that stand in for the broker defaults of excluded keys. */
-    SUBSTITUTE_CONFIGS(8);
+    SUBSTITUTE_CONFIGS(8),
+    /** A push by a pattern spares the unrelated topics of its target. */
+    PUSH_ORIGINS(8);
 
     private final int metadataVersion;
 

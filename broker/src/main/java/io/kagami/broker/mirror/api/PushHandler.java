@@ -6,6 +6,7 @@ import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.network.Access;
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
@@ -91,15 +92,17 @@ public final class PushHandler {
                             requireSameTopics(request, image, id);
                             names.forEach(name -> authorize(
                                     name, access, kind == Kind.PUSH ? AclOperation.READ : AclOperation.ALTER));
+                            List<String> unnamed = starts ? unnamed(request, names, image) : List.of();
+                            if (!unnamed.isEmpty() && !image.brokers().supports(Feature.PUSH_ORIGINS)) {
+                                throw new Refused(
+                                        Errors.UNSUPPORTED_VERSION.code(),
+                                        "A node of an earlier release cannot tell whether the target's topics are copies of "
+                                                + Texts.named(unnamed, Printable::of)
+                                                + ", which are outside the mirror. Name or exclude them, or finish the upgrade first.");
+                            }
                             return coordinators.run(
                                     request.mirror(),
-                                    OperationRequest.resolved(
-                                            id,
-                                            kind,
-                                            names,
-                                            starts ? unnamed(request, names, image) : List.of(),
-                                            permits,
-                                            timeoutMs));
+                                    OperationRequest.resolved(id, kind, names, unnamed, permits, timeoutMs));
                         },
                         InspectionHandler.SELECTION);
     }
