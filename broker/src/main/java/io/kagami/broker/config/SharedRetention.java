@@ -1,11 +1,9 @@
 package io.kagami.broker.config;
 
 import io.kagami.broker.metadata.core.ClusterImage;
-import java.util.Arrays;
-import java.util.List;
+import io.kagami.mirror.core.config.ConfigRules;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /**
  * The broker configs by which a single node would delete data of the whole cluster, as the leader of a partition or as a coordinator. Each broker
@@ -81,24 +79,6 @@ public enum SharedRetention {
 
     /** A value that deletes only what both do. It is {@code first}, as it is spelled, unless that deletes more. */
     public String safer(String first, String second) {
-        if (this == CLEANUP_POLICY) {
-            List<String> allowed = policies(second);
-            return allowed.containsAll(policies(first))
-                    ? first
-                    : policies(first).stream().filter(allowed::contains).collect(Collectors.joining(","));
-        }
-        return limit(first) >= limit(second) ? first : second.trim();
-    }
-
-    private static List<String> policies(String value) {
-        return Arrays.stream(value.split(","))
-                .map(String::trim)
-                .filter(policy -> !policy.isEmpty())
-                .toList();
-    }
-
-    private static long limit(String value) {
-        long number = Long.parseLong(value.trim());
-        return number < 0 ? Long.MAX_VALUE : number;
+        return ConfigRules.safer(this == CLEANUP_POLICY, first, second);
     }
 }

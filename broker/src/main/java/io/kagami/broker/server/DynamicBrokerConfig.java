@@ -33,6 +33,7 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
     private final BrokerConfig file;
     private final Map<SharedRetention, String> inFile = new EnumMap<>(SharedRetention.class);
     private final List<Consumer<BrokerConfig>> followers = new ArrayList<>();
+    private Map<String, Map<String, String>> adopted = Map.of();
     private volatile Map<String, String> changed = Map.of();
     /** Without the values of other brokers. */
     private volatile Map<String, String> dynamic = Map.of();
@@ -106,12 +107,16 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
 
     /** Takes over what the metadata says. Settings that do not fit the file any more, which can be another after a restart, do not count. */
     public synchronized void adopt(ClusterImage image) {
+        frozen = Freeze.isFrozen(image);
+        if (image.brokerConfigs().equals(adopted)) {
+            return;
+        }
+        adopted = image.brokerConfigs();
         Map<String, String> wanted =
                 new HashMap<>(image.brokerConfigs().getOrDefault(ClusterImage.ALL_BROKERS, Map.of()));
         wanted.putAll(image.brokerConfigs().getOrDefault(Integer.toString(file.nodeId()), Map.of()));
         wanted.keySet().removeAll(file.ignoredChanges());
         wanted.remove(FrozenMark.KEY);
-        frozen = Freeze.isFrozen(image);
         dynamic = Map.copyOf(wanted);
         for (SharedRetention setting : SharedRetention.values()) {
             String own = own(setting);

@@ -7,8 +7,13 @@ import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.ClusterRecord;
 import io.kagami.broker.metadata.core.ConfigRecord.BrokerConfigChanged;
 import io.kagami.broker.metadata.core.ConfigRecord.TopicConfigChanged;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.network.check.NodeFinding;
+import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.config.MirrorConfig;
+import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.config.SubstituteConfigs;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
@@ -22,6 +27,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -115,15 +121,18 @@ public final class RetentionDeclaration implements AutoCloseable {
                 setting.topicKey().ifPresent(key -> present.put(key, setting.inCluster(image, live.own(setting))));
             }
         }
-        return image.topics().values().stream()
-                .filter(topic -> topic.mirrored() && !topic.configs().keySet().containsAll(present.keySet()))
-                .limit(PROPOSALS_MAX)
-                .<ClusterRecord>map(topic -> {
-                    Map<String, String> missing = new TreeMap<>(present);
-                    missing.keySet().removeAll(topic.configs().keySet());
-                    return new TopicConfigChanged(topic.id(), missing);
-                })
-                .toList();
+        List<ClusterRecord> changes = new ArrayList<>();
+        for (MirrorSpec mirror : image.mirrors().values()) {
+            Predicate<String> excluded = MirrorConfig.stored(mirror.configs()).propertiesExclude()::includes;
+            for (TopicImage topic : image.topicsOf(mirror.name()).values()) {
+                Map<String, String> added = SubstituteConfigs.keeping(
+                        present, topic.configs(), excluded, image.brokers().supports(Feature.SUBSTITUTE_CONFIGS));
+                if (topic.mirrored() && !added.isEmpty() && changes.size() < PROPOSALS_MAX) {
+                    changes.add(new TopicConfigChanged(topic.id(), added));
+                }
+            }
+        }
+        return changes;
     }
 
     private Map<String, String> declared(ClusterImage image) {

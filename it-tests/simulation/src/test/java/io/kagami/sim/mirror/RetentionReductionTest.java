@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.broker.BrokerAccess;
 import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.bucket.SimBucket;
@@ -115,6 +116,21 @@ class RetentionReductionTest extends PartitionScenarios {
             world.run(10_000);
             assertThat(world.topic("t0").configs()).containsEntry("retention.ms", "3600000");
             assertThat(copy().start()).isZero();
+        });
+    }
+
+    @Test
+    void theEarlierDefaultOfAnExcludedKeyIsNotTheTopicsOwnRetention() {
+        settings.put(RETENTION, "-1");
+        simulate(() -> {
+            world.source.defaults.put("retention.ms", "-1");
+            world.configs.put("topic.properties.exclude", "retention.*");
+            mirror(3);
+            restart(world.world.node(1), RETENTION, "3600000");
+            world.run(5_000);
+            assertThat(world.topic("t0").configs())
+                    .containsEntry("retention.ms", "-1")
+                    .containsEntry(RetentionRules.SUBSTITUTES, "retention.ms");
         });
     }
 

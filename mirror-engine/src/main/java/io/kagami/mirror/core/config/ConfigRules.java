@@ -159,6 +159,16 @@ public final class ConfigRules {
         return key + " would change from " + before + " to " + after + " and may delete destination records";
     }
 
+    /** A cleanup policy or a limit that removes only what both do. It is {@code first}, as it is spelled, unless that removes more. */
+    public static String safer(boolean isPolicy, String first, String second) {
+        if (!isPolicy) {
+            return bound(first) >= bound(second) ? first : second.trim();
+        }
+        List<String> common =
+                rules(first).stream().filter(rules(second)::contains).toList();
+        return common.equals(rules(first)) ? first : String.join(",", common);
+    }
+
     /** Negative is without bound; what is no number is judged elsewhere. */
     static long bound(String value) {
         try {

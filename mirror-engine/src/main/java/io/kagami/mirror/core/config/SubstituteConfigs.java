@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
@@ -51,13 +52,30 @@ public final class SubstituteConfigs {
     }
 
     private static Optional<String> substitute(String key, String byDefault, String onSource) {
-        if (!key.equals(POLICY)) {
-            return Optional.of(onSource).filter(value -> ConfigRules.bound(value) > ConfigRules.bound(byDefault));
+        return Optional.of(ConfigRules.safer(key.equals(POLICY), byDefault, onSource))
+                .filter(value -> !value.equals(byDefault));
+    }
+
+    /**
+     * The changes by which a topic keeps these present defaults after they have changed. The overrides of excluded keys are substitutes.
+     *
+     * @param storesMarker whether every node knows {@link RetentionRules#SUBSTITUTES}; otherwise excluded keys get no override
+     */
+    public static Map<String, String> keeping(
+            Map<String, String> defaults,
+            Map<String, String> overrides,
+            Predicate<String> excluded,
+            boolean storesMarker) {
+        Map<String, String> added = new TreeMap<>(defaults);
+        added.keySet().removeIf(key -> overrides.containsKey(key) || (excluded.test(key) && !storesMarker));
+        List<String> listed = of(overrides);
+        List<String> extended = KEYS.stream()
+                .filter(key -> listed.contains(key) || (added.containsKey(key) && excluded.test(key)))
+                .toList();
+        if (!extended.equals(listed)) {
+            added.put(SUBSTITUTES, String.join(",", extended));
         }
-        List<String> rules = ConfigRules.rules(byDefault);
-        List<String> common =
-                rules.stream().filter(ConfigRules.rules(onSource)::contains).toList();
-        return common.equals(rules) ? Optional.empty() : Optional.of(String.join(",", common));
+        return added;
     }
 
     /** The change of the marker when a client takes over these keys. A null value removes it. */
