@@ -216,7 +216,7 @@ public final class LogRefill {
         partition.role().replaced(view());
         partition.role().onCommitted(endOffset);
         LOG.warn(
-                "{} has been refilled from the bucket up to offset {}. Any later records were lost with its log",
+                "{} has been refilled from the bucket up to offset {}. The bucket has no later records",
                 partition,
                 endOffset);
     }

@@ -184,7 +184,7 @@ public final class BucketCommand implements Runnable {
 
         @Option(
                 names = "--accept-loss",
-                description = "Also delete offloaded records that no running cluster's backup has.")
+                description = "Delete the backup although it may have the only copy of records.")
         private boolean acceptLoss;
 
         @Option(names = "--json", description = "Print JSON.")

@@ -7,22 +7,24 @@ import io.kagami.broker.bucket.round.LostCluster;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.config.BucketConfig;
+import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.log.disk.Disk;
 import io.kagami.protocol.Printable;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** What a subcommand works with: its bucket, the chosen cluster and the terminal. */
 final class BucketSession implements AutoCloseable {
     private static final int CLUSTERS_SHOWN = 20;
+    private static final int TOPICS_SHOWN = 3;
     private static final Duration PATIENCE = Duration.ofMinutes(10);
     private static final Duration SHORT_PATIENCE = Duration.ofSeconds(15);
 
@@ -124,32 +126,42 @@ final class BucketSession implements AutoCloseable {
                             : " If they were deleted from a versioned bucket, add --versions."));
         }
         if (clusters.size() > 1) {
-            Map<String, String> notes = new HashMap<>();
-            for (List<PointKey> points :
-                    clusters.values().stream().limit(CLUSTERS_SHOWN).toList()) {
-                PointKey newest = points.get(points.size() - 1);
-                lostBefore(newest).ifPresent(lost -> notes.put(newest.prefix(), ", " + lacksDataOf(lost)));
-            }
             throw new CommandRefused(config.url() + " has several clusters. Choose one:"
-                    + Printable.list(
-                            clusters.values(),
-                            points -> "\n  --cluster "
-                                    + Printable.of(points.get(0).prefix()) + "  from "
-                                    + Times.format(points.get(0).timeMs()) + " to "
-                                    + Times.format(points.get(points.size() - 1).timeMs())
-                                    + notes.getOrDefault(points.get(0).prefix(), ""),
-                            CLUSTERS_SHOWN));
+                    + clusters.values().stream()
+                            .limit(CLUSTERS_SHOWN)
+                            .map(this::choice)
+                            .collect(Collectors.joining())
+                    + (clusters.size() > CLUSTERS_SHOWN
+                            ? "\n  and " + (clusters.size() - CLUSTERS_SHOWN) + " more"
+                            : ""));
         }
         return clusters.get(clusters.firstKey());
     }
 
+    private String choice(List<PointKey> points) {
+        PointKey newest = points.get(points.size() - 1);
+        return "\n  --cluster " + Printable.of(newest.prefix()) + "  from "
+                + Times.format(points.get(0).timeMs()) + " to " + Times.format(newest.timeMs()) + content(newest);
+    }
+
     /** An unreadable point is left to the command that chooses it. */
-    private Optional<PointKey> lostBefore(PointKey point) {
+    private String content(PointKey point) {
         try {
-            return LostCluster.of(points(), PointState.withoutSecrets(points().read(point)));
+            ClusterImage image = PointState.withoutSecrets(points().read(point));
+            List<String> topics = image.topics().values().stream()
+                    .map(TopicImage::name)
+                    .filter(name -> !OwnTopics.contains(name))
+                    .sorted()
+                    .toList();
+            return LostCluster.of(points(), image)
+                            .map(lost -> ", " + lacksDataOf(lost))
+                            .orElse("")
+                    + (topics.isEmpty()
+                            ? ", no topics"
+                            : ", topics: " + Printable.list(topics, Printable::of, TOPICS_SHOWN));
         } catch (BucketException | IllegalStateException e) {
             err.println("Warning: a point is unreadable: " + Printable.text(e.getMessage()));
-            return Optional.empty();
+            return "";
         }
     }
 

@@ -59,13 +59,9 @@ final class DeleteCommand implements BucketCommand.Subcommand {
         DiscardChecks checks = requireDiscardable(session, points, usage);
         String content = Report.count(points.size(), "point") + (inherits ? ", the pin " + Printable.of(pin) : "")
                 + " and " + Progress.size(usage.sizes.getSum()) + " of the cluster " + Printable.of(prefix);
+
         if (!yes) {
-            confirm(
-                    session,
-                    "This deletes " + content + " for good."
-                            + (points.isEmpty() || checks.hasOtherWriter()
-                                    ? ""
-                                    : " No other cluster is storing points here, so this may be the last backup of its records."));
+            confirm(session, "This deletes " + content + " for good." + checks.lastBackup());
             requireDiscardable(session, points, usage);
         }
         requireUnused(session, "");

@@ -17,6 +17,7 @@ import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
@@ -29,11 +30,13 @@ import java.util.function.ToLongFunction;
 /**
  * Proves that a cluster's backup or {@linkplain Points#inheritedPinName pin} can be removed. A cluster that has stopped writing may only be down
  * for now, so the records that it has only in the bucket must also be in the backup of a cluster that is still writing. Nobody can delete that
- * backup meanwhile.
+ * backup meanwhile. The same holds for all records of a recovered copy, and for the topics that a recovery has left out.
  */
 final class DiscardChecks {
     private static final int QUIET_INTERVALS = 4;
     private static final long QUIET_MS_MIN = 60_000;
+    private static final String AWAIT_POINT =
+            " After a recovery, wait until the new cluster has taken over and stored a point.";
 
     private final BucketSession session;
     private final String cluster;
@@ -41,6 +44,10 @@ final class DiscardChecks {
     private final List<Points.Pin> inherited;
     private final OptionalLong writtenMs;
     private final long nowMs;
+    private final Map<PointKey, Optional<Point>> loaded = new HashMap<>();
+
+    /** Null until they are listed. */
+    private List<List<PointKey>> writers;
 
     /**
      * @param points the cluster's
@@ -88,28 +95,51 @@ final class DiscardChecks {
         }
         if (!points.isEmpty()) {
             Point newest = require(points.get(points.size() - 1));
-            List<List<PointKey>> writers = writers();
-            List<Point> relatives = relatives(newest, writers);
-            boolean discarded = !relatives.isEmpty()
-                    && relatives.stream().allMatch(other -> recoveryIndex(other) < recoveryIndex(newest));
+            List<Point> relatives = relatives(newest);
             // A successor may have truncated what its predecessor had, but a recovered copy is no predecessor of its
             // original.
-            requireCopies(newest, discarded ? BucketHead::endOffset : BucketHead::offloadedEnd, writers);
+            if (!relatives.isEmpty()
+                    && relatives.stream().allMatch(other -> recoveryIndex(other) < recoveryIndex(newest))) {
+                requireCopies(
+                        newest, BucketHead::endOffset, " It is a recovered copy, whose original lacks those records.");
+            } else {
+                requireCopies(newest, BucketHead::offloadedEnd, AWAIT_POINT);
+            }
             requireTopics(newest, relatives);
             return;
         }
         for (Points.Pin pin : inherited) {
-            List<List<PointKey>> writers = writers();
-            if (writers.stream().noneMatch(history -> history.contains(pin.point()))) {
+            if (writers().stream().noneMatch(history -> history.contains(pin.point()))) {
                 // The recovery may have left any chunk of the point in the bucket.
-                Point pinned = require(pin.point());
-                requireCopies(pinned, BucketHead::chunkedEnd, writers);
+                requireCopies(require(pin.point()), BucketHead::chunkedEnd, AWAIT_POINT);
             }
         }
     }
 
+    /** A sentence that names the topics whose only backup would be deleted, or nothing. */
+    String lastBackup() throws BucketException {
+        if (points.isEmpty()) {
+            return "";
+        }
+        Optional<Point> newest = read(points.get(points.size() - 1));
+        if (newest.isEmpty()) {
+            return " It may be the last backup of that cluster's records.";
+        }
+        Set<PartitionId> uncopied = uncopied(newest.get(), BucketHead::endOffset);
+        return uncopied.isEmpty()
+                ? ""
+                : " It has records of " + topics(newest.get(), uncopied) + " that no running cluster's backup has.";
+    }
+
     /** Empty, with a warning, if the point is lost or a later release has stored it. */
     private Optional<Point> read(PointKey key) throws BucketException {
+        if (!loaded.containsKey(key)) {
+            loaded.put(key, load(key));
+        }
+        return loaded.get(key);
+    }
+
+    private Optional<Point> load(PointKey key) throws BucketException {
         String reason;
         try {
             Point point = session.points().read(key);
@@ -130,23 +160,24 @@ final class DiscardChecks {
                         + " may have records only in the bucket, because its point is unreadable."));
     }
 
+    private void requireCopies(Point point, ToLongFunction<BucketHead> end, String advice) throws BucketException {
+        Set<PartitionId> uncopied = uncopied(point, end);
+        if (!uncopied.isEmpty()) {
+            throw refusal("The cluster " + Printable.of(cluster) + " may have records of " + topics(point, uncopied)
+                    + " only in the bucket, and no running cluster's backup has them all." + advice);
+        }
+    }
+
     /** @param end the offset below which a head's records need a copy */
-    private void requireCopies(Point point, ToLongFunction<BucketHead> end, List<List<PointKey>> writers)
-            throws BucketException {
+    private Set<PartitionId> uncopied(Point point, ToLongFunction<BucketHead> end) throws BucketException {
         Map<PartitionId, BucketHead> uncopied = userHeads(point);
         uncopied.values().removeIf(head -> end.applyAsLong(head) <= head.startOffset());
-        for (List<PointKey> history : writers) {
-            Optional<Point> newest = uncopied.isEmpty() ? Optional.empty() : read(history.get(history.size() - 1));
-            if (newest.isPresent()) {
-                uncopied.keySet().removeAll(new OtherCopy(session.store(), point, newest.get()).covered(uncopied, end));
+        if (!uncopied.isEmpty()) {
+            for (Point relative : relatives(point)) {
+                uncopied.keySet().removeAll(new OtherCopy(session.store(), point, relative).covered(uncopied, end));
             }
         }
-        if (!uncopied.isEmpty()) {
-            throw refusal(
-                    "The cluster " + Printable.of(cluster) + " may have records of " + topics(point, uncopied.keySet())
-                            + " only in the bucket, and no running cluster's backup has them all. After a recovery, wait until"
-                            + " the new cluster has taken over and stored a point.");
-        }
+        return uncopied.keySet();
     }
 
     /** A recovery of some topics looks like a successor, but leaves this backup as the only copy of the others. */
@@ -161,10 +192,10 @@ final class DiscardChecks {
     }
 
     /** The newest points of the running clusters that have a topic of this point. */
-    private List<Point> relatives(Point point, List<List<PointKey>> writers) throws BucketException {
+    private List<Point> relatives(Point point) throws BucketException {
         Set<PartitionId> partitions = userHeads(point).keySet();
         List<Point> relatives = new ArrayList<>();
-        for (List<PointKey> history : writers) {
+        for (List<PointKey> history : writers()) {
             read(history.get(history.size() - 1))
                     .filter(newest ->
                             !Collections.disjoint(partitions, newest.heads().keySet()))
@@ -185,13 +216,12 @@ final class DiscardChecks {
         return heads;
     }
 
-    boolean hasOtherWriter() throws BucketException {
-        return !writers().isEmpty();
-    }
-
     /** The points of each other cluster that is still storing them. */
     private List<List<PointKey>> writers() throws BucketException {
-        List<List<PointKey>> writers = new ArrayList<>();
+        if (writers != null) {
+            return writers;
+        }
+        writers = new ArrayList<>();
         for (String prefix : session.points().directories()) {
             List<PointKey> history = new ArrayList<>();
             LongSummaryStatistics times = new LongSummaryStatistics();
