@@ -48,6 +48,7 @@ public enum Consequence {
                     DAMAGE_PENDING,
                     DAMAGE_LOST,
                     OFFLOADED_OBJECT_LOST,
+                    BACKUP_OF_LOST_CLUSTER,
                     CUT_LOSES,
                     FROZEN_FAILOVER,
                     CUT_DISCARDS_MUCH,

@@ -306,10 +306,10 @@ public enum StatusCode {
                     + " so the end of the hold leaves the topic without a policy, and it grows"),
             Remedy.SET_CONFIGS),
     ACCEPT_REMOVES(
-            "accepting the held changes removes {records} of the present records per topic, possibly without a salvage file"),
+            "accepting the configs removes {records} of the present records per topic, possibly without a salvage file"),
     ACCEPT_REMOVES_AT_MOST(
-            "accepting the held changes removes up to {records} of the present records per topic, possibly without a salvage file"),
-    ACCEPT_NOT_COUNTED("accepting the held changes removes records that could not be counted: {reason}"),
+            "accepting the configs removes up to {records} of the present records per topic, possibly without a salvage file"),
+    ACCEPT_NOT_COUNTED("accepting the configs removes records that could not be counted: {reason}"),
     CONFIGS_DENIED(
             config("the source's topic configs cannot be read (TOPIC_AUTHORIZATION_FAILED)"),
             Remedy.ALLOW_DESCRIBE_CONFIGS),
@@ -970,7 +970,7 @@ public enum StatusCode {
     HANDOVER_DELETES(
             "the target's {configs} would delete records that this cluster keeps, on both clusters; remove that from topic.properties.exclude, or set the target's original value on this cluster"),
     HANDOVER_SHORTENS_RETENTION("this cluster's {configs} would delete records that the target has kept so far;"
-            + " set the target's original value on this cluster, or add --accept-config"),
+            + " set the target's original value on this cluster, or add --accept-config, whose dry run counts them"),
     HANDOVER_CANCELLED("the topic was not handed over, and is writable on this cluster<: {reason}>"),
     HANDOVER_OFFSETS_DIFFER("the groups {groups} have other offsets on the target than on this cluster"),
     STOP_OF_COPY_BACK(

@@ -14,6 +14,7 @@ import io.kagami.sim.source.WriteFault;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.junit.jupiter.api.Tag;
@@ -42,6 +43,29 @@ class TargetSafetyTest {
             ok(world.operator.push(TOPIC));
             ok(world.operator.handOver(TOPIC, HANDOVER_MS, Permit.ACCEPT_CONFIG));
             assertThat(world.source.configs.get(TOPIC)).containsEntry(key, value);
+        });
+    }
+
+    @Test
+    void thePreviewOfAnAcceptedConfigCountsWhatTheTargetWouldDelete() {
+        simulate(world -> {
+            world.configs.put("retention.ms", "-1");
+            world.pushDrainedTopic();
+            world.mirror.setTopicConfig(TOPIC, "retention.ms", "1000");
+            world.mirror.run(5_000);
+            long offsets = IntStream.range(0, PushWorld.PARTITIONS)
+                    .mapToLong(partition -> world.source.log(TOPIC, partition).end)
+                    .sum();
+
+            assertThat(world.operator
+                            .handOver(TOPIC, HANDOVER_MS, Permit.DRY_RUN, Permit.ACCEPT_CONFIG)
+                            .topics()
+                            .get(0)
+                            .causes())
+                    .filteredOn(cause -> cause.is(StatusCode.ACCEPT_REMOVES_AT_MOST))
+                    .map(cause -> Long.valueOf(cause.values().get("records")))
+                    .singleElement()
+                    .matches(records -> records > offsets / 2 && records <= offsets, "most of " + offsets);
         });
     }
 

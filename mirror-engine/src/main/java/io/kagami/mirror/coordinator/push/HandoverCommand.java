@@ -230,11 +230,18 @@ final class HandoverCommand implements Runnable {
         }
         return groups.preview()
                 .thenCompose(compared -> peers.statuses(open, false))
-                .thenAccept(all -> byTopic(all).forEach((name, statuses) -> {
-                    notices.get(name).add(0, HandoverRun.lag(statuses));
-                    notices.get(name).addAll(groups.notices(name));
-                    noteOlderRecords(name, statuses);
-                }));
+                .thenApply(HandoverCommand::byTopic)
+                .thenCompose(all -> {
+                    all.forEach((name, statuses) -> {
+                        notices.get(name).add(0, HandoverRun.lag(statuses));
+                        notices.get(name).addAll(groups.notices(name));
+                        noteOlderRecords(name, statuses);
+                    });
+                    return peers.flow().each(open, 1, topic -> new HandoverRetention(peers, operation, topic)
+                            .removals(all.getOrDefault(topic.name(), List.of()))
+                            .thenAccept(count -> count.ifPresent(notices.get(topic.name())::add)));
+                })
+                .thenApply(counted -> null);
     }
 
     private CompletableFuture<Void> decide(HandoverGroups groups) {

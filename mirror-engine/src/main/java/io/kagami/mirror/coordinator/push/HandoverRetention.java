@@ -3,13 +3,19 @@ package io.kagami.mirror.coordinator.push;
 import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.config.DestinationConfigs;
+import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.core.config.SourcePolicy;
 import io.kagami.mirror.core.config.TargetConfigs;
 import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceSizes;
+import io.kagami.mirror.status.PushStatus;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -23,9 +29,18 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
     }
 
     Optional<Notice> obstacle() {
+        DestinationConfigs local = peers.localConfigs(topic.name());
+        return acceptable().filter(cause -> !isAccepted()).or(() -> PushResults.naming(
+                        StatusCode.HANDOVER_DELETES,
+                        topic.push().target().configs().shorterRetention(local))
+                .findAny());
+    }
+
+    /** The obstacle that {@code --accept-config} overrides. */
+    private Optional<Notice> acceptable() {
         TargetConfigs original = topic.push().target().configs();
         DestinationConfigs local = peers.localConfigs(topic.name());
-        if (local.value(TopicConfig.CLEANUP_POLICY_CONFIG).isEmpty() && !isAccepted()) {
+        if (local.value(TopicConfig.CLEANUP_POLICY_CONFIG).isEmpty()) {
             // The target would be left without a policy too.
             Optional<Notice> suspension = SourcePolicy.suspension(local);
             if (suspension.isPresent()) {
@@ -38,10 +53,30 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
         // A hold has kept the replaced policy from running here, and nothing would keep it from running there.
         boolean revivesPolicy =
                 SourcePolicy.isReplaced(local) && destructive.containsKey(TopicConfig.CLEANUP_POLICY_CONFIG);
-        return (hasHistory || revivesPolicy) && !destructive.isEmpty() && !isAccepted()
+        return (hasHistory || revivesPolicy) && !destructive.isEmpty()
                 ? Optional.of(StatusCode.HANDOVER_SHORTENS_RETENTION.of(TargetConfigs.describe(destructive)))
-                : PushResults.naming(StatusCode.HANDOVER_DELETES, original.shorterRetention(local))
-                        .findAny();
+                : Optional.empty();
+    }
+
+    /** Counts what {@code --accept-config} lets the target remove. All of its offsets below this cluster's log count, because they are not read. */
+    CompletableFuture<Optional<Notice>> removals(List<PushStatus> statuses) {
+        if (!isAccepted() || acceptable().isEmpty()) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        Map<MirrorPartition, Long> starts = new LinkedHashMap<>();
+        statuses.forEach(status -> starts.put(status.id(), 0L));
+        long older = statuses.stream()
+                .map(PushStatus::description)
+                .mapToLong(part -> Math.max(0, part.destinationStartOffset() - Math.max(0, part.sourceStartOffset())))
+                .sum();
+        CompletableFuture<Notice> counted = new CompletableFuture<>();
+        new PartitionLeaders(peers.mirror(), peers.nodes())
+                .countRemovals(
+                        starts,
+                        RetentionRules.cleaningValues(peers.localConfigs(topic.name())),
+                        count -> counted.complete(StatusCode.ACCEPT_REMOVES_AT_MOST.of(older + count.records())),
+                        reason -> counted.complete(StatusCode.ACCEPT_NOT_COUNTED.of(reason)));
+        return counted.thenApply(Optional::of);
     }
 
     /** Fails if a partition of a compacted topic is above its size limit on the target. */
