@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Checks the format of all Java sources; mvn spotless:apply corrects it. As a module of its own, the check uses the core that is idle
+<!-- Checks the format of the Java sources; mvn spotless:apply corrects it. As a module of its own, the check uses the core that is idle
      while javac compiles the broker. This file is at the top level because Spotless reads only below a module's directory. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
@@ -27,6 +27,7 @@
             <phase>process-sources</phase>
             <goals><goal>check</goal></goals>
             <configuration>
+              <filePatterns>.*\b(${lint.files})\.java</filePatterns>
               <java><includes><include>*/src/*/java/**/*.java</include><include>*/*/src/*/java/**/*.java</include></includes></java>
             </configuration>
           </execution>

@@ -67,6 +67,10 @@
     <!-- -path: Chronicle's manifest lists jars that are not beside it; -processing: no processor claims JUnit's annotations -->
     <javac.warnings>-Xlint:all,-processing,-path</javac.warnings>
 
+    <!-- Error Prone and Spotless check the files that have changed since this release. If it is empty or unknown to git, they check all. -->
+    <lint.since>b3014204a</lint.since>
+    <lint.phase>initialize</lint.phase>
+
     <!-- Checks for libraries that Kagami does not use, such as Android, AutoValue, Guava, Guice, Joda, JUnit 4, Mockito, Protobuf and Truth.
          They can find nothing, but each one inspects every call. -->
     <errorprone.foreign>
@@ -234,7 +238,7 @@
               <arg>-XDstringConcat=inline</arg>
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
-              <arg>-Xplugin:ErrorProne -Xep:FutureReturnValueIgnored:OFF -Xep:MissingSummary:OFF -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:MissingOverride:ERROR -Xep:EqualsGetClass:ERROR -Xep:IntLongMath:ERROR -Xep:DefaultCharset:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:ReferenceEquality:ERROR -Xep:ThreadJoinLoop:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:StringSplitter:OFF ${errorprone.foreign} -XepExcludedPaths:.*/target/generated-.*</arg>
+              <arg>-Xplugin:ErrorProne -Xep:FutureReturnValueIgnored:OFF -Xep:MissingSummary:OFF -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:MissingOverride:ERROR -Xep:EqualsGetClass:ERROR -Xep:IntLongMath:ERROR -Xep:DefaultCharset:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:ReferenceEquality:ERROR -Xep:ThreadJoinLoop:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:StringSplitter:OFF ${errorprone.foreign} -XepExcludedPaths:.*/target/generated-.*|(?!.*\b(${lint.files})\.java).*</arg>
             </compilerArgs>
             <annotationProcessorPaths>
               <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
@@ -266,6 +270,7 @@
         </plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-enforcer-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-antrun-plugin</artifactId><version>3.1.0</version></plugin>
         <!-- later versions of these two need Maven 3.9 -->
         <plugin><groupId>org.codehaus.mojo</groupId><artifactId>buildnumber-maven-plugin</artifactId><version>3.3.1</version></plugin>
         <plugin><groupId>org.codehaus.mojo</groupId><artifactId>license-maven-plugin</artifactId><version>2.7.1</version></plugin>
@@ -273,6 +278,26 @@
       </plugins>
     </pluginManagement>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>files-to-lint</id>
+            <phase>${lint.phase}</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <exportAntProperties>true</exportAntProperties>
+              <target>
+                <exec executable="${maven.multiModuleProjectDirectory}/.ci/changed" failifexecutionfails="false"
+                      outputproperty="changed.files" errorproperty="changed.error" resultproperty="changed.status">
+                  <arg value="${lint.since}"/>
+                </exec>
+                <condition property="lint.files" value="${changed.files}" else=".*"><equals arg1="${changed.status}" arg2="0"/></condition>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-enforcer-plugin</artifactId>
         <executions>
@@ -351,6 +376,7 @@
         <unlinted.directory>unlinted</unlinted.directory>
         <javac.warnings>-Xlint:none</javac.warnings>
         <release.phase>none</release.phase>
+        <lint.phase>none</lint.phase>
         <spotless.check.skip>true</spotless.check.skip>
       </properties>
       <build>

@@ -11,11 +11,6 @@
   <description>Whole nodes on one thread, from a seed</description>
 
   <properties>
-    <forkCount>2</forkCount>
-    <!-- the swarms and mutants run first, so that short classes keep both cores busy until the end -->
-    <surefire.runOrder>reversealphabetical</surefire.runOrder>
-    <!-- niceness 10: the integration tests have timeouts and often wait, and the simulation takes the CPU time that they leave -->
-    <priority.jvm>-XX:-PrintWarnings -XX:ThreadPriorityPolicy=1 -XX:JavaPriority5_To_OSPriority=10 -XX:CompilerThreadPriority=10 -XX:VMThreadPriority=10</priority.jvm>
     <!-- These JVMs live long enough for the optimizing compiler, if it takes only hot methods and inlines little. -->
     <test.jvm>-XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=6000 -XX:Tier4CompileThreshold=150000
       -XX:MaxInlineLevel=6 -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000</test.jvm>
@@ -70,10 +65,22 @@
           <systemPropertyVariables><kagami.root>${maven.multiModuleProjectDirectory}</kagami.root></systemPropertyVariables>
           <!-- hashCode=2 makes identity hashes constant, so that a seed replays in every JVM. -->
           <argLine>${coverage.jvm} -javaagent:${project.build.directory}/${project.build.finalName}-agent.jar
-            -XX:+UnlockExperimentalVMOptions -XX:hashCode=2 ${priority.jvm} ${jdk.jvm}
+            -XX:+UnlockExperimentalVMOptions -XX:hashCode=2 ${jdk.jvm}
             -XX:+UseSerialGC -Xmx2g -Xmn256m -XX:+ExitOnOutOfMemoryError ${pages.jvm} ${test.jvm} -Dio.netty.leakDetection.level=disabled -Djqwik.database=</argLine>
         </configuration>
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- In the quick tier, a second JVM would cost more to warm up than it saves, because the integration tests use the other core. -->
+      <id>full</id>
+      <properties>
+        <forkCount>2</forkCount>
+        <!-- the swarms and mutants run first, so that short classes keep both cores busy until the end -->
+        <surefire.runOrder>reversealphabetical</surefire.runOrder>
+      </properties>
+    </profile>
+  </profiles>
 </project>
