@@ -9,6 +9,7 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
@@ -45,63 +46,35 @@ class LayeringTest {
 
     private static final String ENGINE = "io.kagami.mirror";
 
-    /** The engine's packages from top to bottom. Imports only go down. */
-    private static final List<String> ENGINE_LAYERS = Stream.of(
-                    ".runtime",
-                    ".coordinator",
-                    ".coordinator.inspect",
-                    ".coordinator.push",
-                    ".coordinator.push.core",
-                    ".coordinator.restore",
-                    ".coordinator.restore.core",
-                    ".coordinator.tail",
-                    ".coordinator.stop",
-                    ".coordinator.stop.core",
-                    ".coordinator.cut",
-                    ".coordinator.cut.core",
-                    ".coordinator.lag",
-                    ".coordinator.forward",
-                    ".coordinator.start",
-                    ".coordinator.operation",
-                    ".sync",
-                    ".sync.moves",
-                    ".sync.configs",
-                    ".sync.acls",
-                    ".sync.quotas",
-                    ".sync.covered",
-                    ".sync.offsets",
-                    ".sync.timer",
-                    ".sync.core",
-                    ".push",
-                    ".leader",
-                    ".forward",
-                    ".align",
-                    ".fetch",
-                    ".source",
-                    ".peer",
-                    ".status",
-                    ".config.admission",
-                    "",
-                    ".meters",
-                    ".config",
-                    ".loop",
-                    ".credentials",
-                    ".ports",
-                    ".core.acl",
-                    ".core.role",
-                    ".core.push",
-                    ".core.config",
-                    ".core.stop",
-                    ".core.cut",
-                    ".core.start",
-                    ".core.group",
-                    ".core.lag",
-                    ".core.align",
-                    ".core.fetch",
-                    ".core.verify",
-                    ".core")
-            .map(ENGINE::concat)
-            .toList();
+    /** The engine's packages from top to bottom, each with its subpackages. The empty name is the root. Imports only go down, or to a core. */
+    private static final List<String> ENGINE_LAYERS = List.of(
+            "runtime",
+            "inspect",
+            "push",
+            "failover",
+            "cut",
+            "forward",
+            "copy",
+            "operation",
+            "sync",
+            "source",
+            "peer",
+            "status",
+            "config.admission",
+            "",
+            "meters",
+            "config",
+            "loop",
+            "credentials",
+            "ports",
+            "core");
+
+    /** What runs once per mirror. */
+    private static final String COORDINATOR_PARTS = ENGINE
+            + "[.](.*[.]coordinator|inspect|failover[.](stop|restore|tail)|copy[.](start|lag)|operation|sync)([.].*)?";
+
+    /** What runs on the leader of each partition. */
+    private static final String LEADER_PARTS = ENGINE + "[.](.*[.]leader|copy[.](align|fetch))";
 
     /** Released signatures name these classes, so they cannot move to the package that would end their cycle. */
     private static final Set<String> PINNED_BY_RELEASE = Set.of(
@@ -466,11 +439,7 @@ class LayeringTest {
 
     @Test
     void theBrokersReadmeMapsEveryPackageInThatOrder() {
-        Map<String, String> rows = new LinkedHashMap<>();
-        Checkout.read(Checkout.root().resolve("broker/README.md"))
-                .lines()
-                .filter(line -> line.startsWith("| `"))
-                .forEach(row -> rows.put(row.split("`", -1)[1].replace(BROKER, ""), row));
+        Map<String, String> rows = readmeRows("broker", BROKER);
         assertThat(rows.keySet()).containsExactlyElementsOf(BROKER_LAYERS);
         assertThat(MAIN.stream()
                         .map(JavaClass::getPackageName)
@@ -488,20 +457,55 @@ class LayeringTest {
                 : (c.getPackageName() + ".").substring(BROKER.length() + 1).split("\\.", -1)[0];
     }
 
-    /** A total order also rules out cycles, including those through the root package. */
     @Test
-    void enginePackagesImportOnlyDownwards() {
-        assertThat(MAIN.stream().filter(c -> inside(c, ENGINE)).map(JavaClass::getPackageName))
-                .hasSameElementsAs(ENGINE_LAYERS);
-        for (int layer = 1; layer < ENGINE_LAYERS.size(); layer++) {
-            noClasses()
-                    .that()
-                    .resideInAPackage(ENGINE_LAYERS.get(layer))
-                    .should()
-                    .dependOnClassesThat()
-                    .resideInAnyPackage(ENGINE_LAYERS.subList(0, layer).toArray(String[]::new))
-                    .check(MAIN);
-        }
+    void enginePackagesImportOnlyDownwardsOrCores() {
+        List<JavaClass> engine = MAIN.stream().filter(c -> inside(c, ENGINE)).toList();
+        assertThat(engine.stream().map(c -> engineLayer(c.getPackageName()))).hasSameElementsAs(ENGINE_LAYERS);
+        assertThat(engine.stream()
+                        .flatMap(c -> c.getDirectDependenciesFromSelf().stream())
+                        .filter(use -> inside(use.getTargetClass(), ENGINE))
+                        .filter(LayeringTest::isUpwards)
+                        .map(Dependency::getDescription))
+                .isEmpty();
+    }
+
+    private static boolean isUpwards(Dependency use) {
+        return !isCore(use.getTargetClass())
+                && ENGINE_LAYERS.indexOf(engineLayer(use.getTargetClass().getPackageName()))
+                        < ENGINE_LAYERS.indexOf(engineLayer(use.getOriginClass().getPackageName()));
+    }
+
+    private static boolean isCore(JavaClass c) {
+        return c.getPackageName().contains(".core");
+    }
+
+    private static String engineLayer(String packageName) {
+        String name = (packageName + ".").substring(ENGINE.length() + 1);
+        return name.equals("config.admission.") ? "config.admission" : name.split("\\.", -1)[0];
+    }
+
+    @Test
+    void theEnginesReadmeMapsEveryPackageInThatOrder() {
+        Map<String, String> rows = readmeRows("mirror-engine", ENGINE);
+        assertThat(rows.keySet()).containsExactlyElementsOf(ENGINE_LAYERS);
+        assertThat(MAIN.stream()
+                        .map(JavaClass::getPackageName)
+                        .distinct()
+                        .filter(name -> name.startsWith(ENGINE + ".")))
+                .allSatisfy(name -> assertThat(rows.get(engineLayer(name)))
+                        .as(name)
+                        .contains("`"
+                                + name.substring(ENGINE.length() + 1).replaceFirst("^" + engineLayer(name) + "[.]", "")
+                                + "`"));
+    }
+
+    private static Map<String, String> readmeRows(String module, String root) {
+        Map<String, String> rows = new LinkedHashMap<>();
+        Checkout.read(Checkout.root().resolve(module + "/README.md"))
+                .lines()
+                .filter(line -> line.startsWith("| `"))
+                .forEach(row -> rows.put(row.split("`", -1)[1].replace(root, ""), row));
+        return rows;
     }
 
     @Test
@@ -528,19 +532,26 @@ class LayeringTest {
     void perMirrorWorkSeesPartitionsOnlyThroughTheStatusPackage() {
         Set<String> partitionPorts = Set.of(ENGINE + ".ports.LocalPartitions", ENGINE + ".ports.MirrorJournal");
         noClasses()
-                .that()
-                .resideInAnyPackage(ENGINE + ".coordinator..", ENGINE + ".sync..")
+                .that(in(COORDINATOR_PARTS))
                 .should()
-                .dependOnClassesThat(resideInAnyPackage(
-                                ENGINE + ".leader",
-                                ENGINE + ".push",
-                                ENGINE + ".forward",
-                                ENGINE + ".align",
-                                ENGINE + ".fetch")
+                .dependOnClassesThat(in(LEADER_PARTS)
                         .or(describe(
                                 "give access to logs or partition states",
                                 c -> partitionPorts.contains(c.getFullName()))))
                 .check(MAIN);
+    }
+
+    @Test
+    void partitionLeadersReachTheCoordinatorOnlyThroughThePeerPackage() {
+        noClasses()
+                .that(in(LEADER_PARTS))
+                .should()
+                .dependOnClassesThat(in(COORDINATOR_PARTS).and(describe("are no core", c -> !isCore(c))))
+                .check(MAIN);
+    }
+
+    private static DescribedPredicate<JavaClass> in(String packages) {
+        return describe("are in " + packages, c -> c.getPackageName().matches(packages));
     }
 
     @Test

@@ -1,7 +1,7 @@
 package io.kagami.broker.config;
 
 import io.kagami.broker.metadata.core.ClusterImage;
-import io.kagami.mirror.core.config.ConfigRules;
+import io.kagami.mirror.sync.configs.core.ConfigRules;
 import java.util.Map;
 import java.util.Optional;
 

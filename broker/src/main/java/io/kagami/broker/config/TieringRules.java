@@ -4,7 +4,7 @@ import io.kagami.broker.api.BrokerSetting;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.mirror.core.Feature;
-import io.kagami.mirror.core.config.Offloading;
+import io.kagami.mirror.sync.configs.core.Offloading;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;

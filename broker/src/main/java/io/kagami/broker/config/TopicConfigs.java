@@ -2,9 +2,9 @@ package io.kagami.broker.config;
 
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.log.LogOptions;
-import io.kagami.mirror.core.config.ConfigRules;
-import io.kagami.mirror.core.config.Offloading;
-import io.kagami.mirror.core.config.RetentionRules;
+import io.kagami.mirror.sync.configs.core.ConfigRules;
+import io.kagami.mirror.sync.configs.core.Offloading;
+import io.kagami.mirror.sync.configs.core.RetentionRules;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

@@ -6,7 +6,7 @@ import io.kagami.log.LogOptions;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.core.Feature;
-import io.kagami.mirror.core.cut.CutHold;
+import io.kagami.mirror.cut.core.CutHold;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

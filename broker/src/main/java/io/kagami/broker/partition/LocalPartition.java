@@ -24,7 +24,7 @@ import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.ProducerFault;
 import io.kagami.log.core.Removal;
 import io.kagami.log.core.Removal.Reason;
-import io.kagami.mirror.core.stop.Receipt.AbortedTransaction;
+import io.kagami.mirror.failover.core.Receipt.AbortedTransaction;
 import io.kagami.mirror.ports.LocalPartitions.AppendOutcome;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LocalPartitions.Reset;

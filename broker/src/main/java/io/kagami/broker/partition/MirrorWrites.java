@@ -8,7 +8,7 @@ import io.kagami.log.PartitionLog;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.mirror.Failpoint;
-import io.kagami.mirror.core.stop.Receipt.AbortedTransaction;
+import io.kagami.mirror.failover.core.Receipt.AbortedTransaction;
 import io.kagami.mirror.ports.LocalPartitions.AppendOutcome;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LocalPartitions.Reset;

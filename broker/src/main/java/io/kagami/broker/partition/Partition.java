@@ -7,7 +7,7 @@ import io.kagami.log.LogView;
 import io.kagami.log.core.LastTransaction;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.Removal;
-import io.kagami.mirror.core.stop.Receipt.AbortedTransaction;
+import io.kagami.mirror.failover.core.Receipt.AbortedTransaction;
 import io.kagami.mirror.ports.LocalPartitions.AppendOutcome;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LocalPartitions.Reset;

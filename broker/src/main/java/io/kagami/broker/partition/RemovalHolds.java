@@ -7,8 +7,8 @@ import io.kagami.broker.partition.LogUpkeep.Phases;
 import io.kagami.log.core.Hold;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.StreamsTopics;
-import io.kagami.mirror.core.config.HeldRecords;
-import io.kagami.mirror.core.cut.CutHold;
+import io.kagami.mirror.cut.core.CutHold;
+import io.kagami.mirror.sync.configs.core.HeldRecords;
 import java.util.Optional;
 import java.util.function.Supplier;
 

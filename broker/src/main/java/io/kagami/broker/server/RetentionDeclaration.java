@@ -13,7 +13,7 @@ import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.core.Feature;
-import io.kagami.mirror.core.config.SubstituteConfigs;
+import io.kagami.mirror.sync.configs.core.SubstituteConfigs;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;

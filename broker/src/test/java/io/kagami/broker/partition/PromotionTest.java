@@ -11,7 +11,7 @@ import io.kagami.log.LogOptions;
 import io.kagami.log.LogSlice;
 import io.kagami.log.disk.DiskWatch;
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.stop.Receipt.AbortedTransaction;
+import io.kagami.mirror.failover.core.Receipt.AbortedTransaction;
 import io.kagami.mirror.ports.LocalPartitions.Reset;
 import io.kagami.mirror.ports.LocalPartitions.Result;
 import java.io.IOException;

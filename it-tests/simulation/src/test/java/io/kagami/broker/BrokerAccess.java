@@ -13,7 +13,7 @@ import io.kagami.broker.storage.repair.Repairs;
 import io.kagami.log.LogOptions;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.disk.Disk;
-import io.kagami.mirror.fetch.FlightBudget;
+import io.kagami.mirror.copy.fetch.FlightBudget;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.protocol.status.Notice;
 import io.micrometer.core.instrument.MeterRegistry;

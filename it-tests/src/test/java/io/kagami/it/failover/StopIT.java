@@ -14,7 +14,7 @@ import io.kagami.it.support.Operator;
 import io.kagami.it.support.Reading;
 import io.kagami.it.support.SourceKafka;
 import io.kagami.it.support.Sources;
-import io.kagami.mirror.core.stop.StopSequence.Step;
+import io.kagami.mirror.failover.core.StopSequence.Step;
 import io.kagami.protocol.PrivateApi;
 import java.io.File;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.kagami.mirror.config;
 
-import io.kagami.mirror.core.config.RetentionRules;
+import io.kagami.mirror.sync.configs.core.RetentionRules;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,10 +1,10 @@
 package io.kagami.mirror.config;
 
+import io.kagami.mirror.copy.fetch.core.FetchPlan;
+import io.kagami.mirror.copy.start.core.StartPosition;
 import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.core.fetch.FetchPlan;
-import io.kagami.mirror.core.start.StartPosition;
-import io.kagami.mirror.core.stop.FailoverChoice;
+import io.kagami.mirror.failover.core.FailoverChoice;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.security.SecurityKeys;

@@ -1,12 +1,12 @@
 package io.kagami.mirror.config;
 
+import io.kagami.mirror.copy.fetch.core.FetchPlan;
+import io.kagami.mirror.copy.start.core.StartPosition;
 import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.core.config.ConfigRules;
-import io.kagami.mirror.core.fetch.FetchPlan;
-import io.kagami.mirror.core.start.StartPosition;
-import io.kagami.mirror.core.stop.FailoverChoice;
-import io.kagami.mirror.core.stop.OffsetGap;
+import io.kagami.mirror.failover.core.FailoverChoice;
+import io.kagami.mirror.failover.core.OffsetGap;
+import io.kagami.mirror.sync.configs.core.ConfigRules;
 import io.kagami.protocol.PatternList;
 import io.kagami.protocol.client.HostPort;
 import io.kagami.protocol.config.KeyReview;

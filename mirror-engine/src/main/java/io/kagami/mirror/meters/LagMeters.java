@@ -1,6 +1,6 @@
 package io.kagami.mirror.meters;
 
-import io.kagami.mirror.core.lag.Stall;
+import io.kagami.mirror.copy.lag.core.Stall;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;

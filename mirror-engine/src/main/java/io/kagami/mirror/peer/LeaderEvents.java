@@ -2,8 +2,8 @@ package io.kagami.mirror.peer;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.cut.PartitionCut;
-import io.kagami.mirror.core.stop.OffsetGap;
+import io.kagami.mirror.cut.core.PartitionCut;
+import io.kagami.mirror.failover.core.OffsetGap;
 import io.kagami.mirror.loop.Batcher;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.MirrorPartition;

@@ -1,7 +1,7 @@
 package io.kagami.mirror.ports;
 
-import io.kagami.mirror.core.align.LedgerEntry;
-import io.kagami.mirror.core.stop.Receipt;
+import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.protocol.MirrorMessages.MirrorLoss;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.Notice;

@@ -2,12 +2,12 @@ package io.kagami.mirror.runtime;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.coordinator.MirrorCoordinator;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.OpenRequests;
 import io.kagami.mirror.ports.FailoverStore.Table;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.runtime.coordinator.MirrorCoordinator;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.sync.configs.ConfigSync;
 import java.util.Map;

@@ -2,8 +2,8 @@ package io.kagami.mirror.runtime;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.config.MirrorConfig;
-import io.kagami.mirror.coordinator.inspect.StartPlan;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.inspect.StartPlan;
 import io.kagami.mirror.loop.MirrorLoop;
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.LocalCluster.Refused;

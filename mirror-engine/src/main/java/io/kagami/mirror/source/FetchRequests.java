@@ -1,9 +1,9 @@
 package io.kagami.mirror.source;
 
-import io.kagami.mirror.core.fetch.FetchPlan;
-import io.kagami.mirror.core.fetch.FetchSession;
-import io.kagami.mirror.core.fetch.FetchSession.Plan;
-import io.kagami.mirror.core.fetch.FetchSession.Slot;
+import io.kagami.mirror.copy.fetch.core.FetchPlan;
+import io.kagami.mirror.copy.fetch.core.FetchSession;
+import io.kagami.mirror.copy.fetch.core.FetchSession.Plan;
+import io.kagami.mirror.copy.fetch.core.FetchSession.Slot;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

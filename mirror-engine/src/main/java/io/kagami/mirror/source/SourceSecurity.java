@@ -1,7 +1,7 @@
 package io.kagami.mirror.source;
 
-import io.kagami.mirror.core.acl.SourceAcls;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.sync.acls.core.SourceAcls;
 import io.kagami.protocol.acl.AclFilter;
 import io.kagami.protocol.acl.AclMessages;
 import io.kagami.protocol.client.ClusterMetadata;

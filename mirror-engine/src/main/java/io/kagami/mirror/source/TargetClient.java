@@ -34,21 +34,21 @@ public record TargetClient(Flow flow, SourceCluster cluster) {
                 result -> cluster.sharedMetadata(List.of(topic), result::complete, result::completeExceptionally)));
     }
 
-    <R> CompletableFuture<R> send(int node, Call<R> call) {
+    public <R> CompletableFuture<R> send(int node, Call<R> call) {
         return send(Endpoint.of(cluster.client(), node), call);
     }
 
-    <R> CompletableFuture<R> sendToAny(Call<R> call) {
+    public <R> CompletableFuture<R> sendToAny(Call<R> call) {
         return send(Endpoint.anyOf(cluster.client()), call);
     }
 
-    <R> CompletableFuture<R> send(Endpoint endpoint, Call<R> call) {
+    public <R> CompletableFuture<R> send(Endpoint endpoint, Call<R> call) {
         return flow.on(call.sendTo(endpoint).exceptionally(failure -> {
             throw unchecked(failure);
         }));
     }
 
-    <T> CompletableFuture<T> send(int node, ApiMessage request, int versionMax, Class<T> type) {
+    public <T> CompletableFuture<T> send(int node, ApiMessage request, int versionMax, Class<T> type) {
         return response(cluster.client().send(node, request, versionMax), type);
     }
 
@@ -65,7 +65,7 @@ public record TargetClient(Flow flow, SourceCluster cluster) {
                         }));
     }
 
-    <T> CompletableFuture<T> sendToAny(ApiMessage request, Class<T> type) {
+    public <T> CompletableFuture<T> sendToAny(ApiMessage request, Class<T> type) {
         return response(cluster.client().sendToAny(request), type);
     }
 
@@ -88,14 +88,14 @@ public record TargetClient(Flow flow, SourceCluster cluster) {
     }
 
     /** Throws as {@link #check} does, unless the result has a value. */
-    static <V> V value(ApiKeys api, Result<V> result, AclOperation needed, String topic) {
+    public static <V> V value(ApiKeys api, Result<V> result, AclOperation needed, String topic) {
         if (result.error() == Errors.TOPIC_AUTHORIZATION_FAILED) {
             throw new Halt(denied(List.of(needed), topic));
         }
         return value(api, result);
     }
 
-    static <V> V value(ApiKeys api, Result<V> result) {
+    public static <V> V value(ApiKeys api, Result<V> result) {
         check(api, result);
         return result.value();
     }
@@ -142,7 +142,7 @@ public record TargetClient(Flow flow, SourceCluster cluster) {
     }
 
     /** Whether a field of authorized operations has this one. A field that the target has not filled allows all. */
-    static boolean allows(int operations, AclOperation operation) {
+    public static boolean allows(int operations, AclOperation operation) {
         return operations == Integer.MIN_VALUE || (operations & (1 << operation.code())) != 0;
     }
 }

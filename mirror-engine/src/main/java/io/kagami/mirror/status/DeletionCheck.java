@@ -1,8 +1,8 @@
 package io.kagami.mirror.status;
 
 import io.kagami.log.core.Removal.Extent;
-import io.kagami.mirror.core.align.LedgerEntry;
-import io.kagami.mirror.core.align.Salvaged;
+import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.mirror.copy.align.core.Salvaged;
 import io.kagami.mirror.ports.MirrorPartition;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;

@@ -1,7 +1,7 @@
 package io.kagami.mirror.status;
 
-import io.kagami.mirror.core.align.CopyBack;
-import io.kagami.mirror.core.stop.Receipt;
+import io.kagami.mirror.copy.align.core.CopyBack;
+import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.status.FailoverLoss;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.kagami.mirror.status;
 
-import io.kagami.mirror.core.config.DestinationConfigs;
-import io.kagami.mirror.core.config.HeldRecords;
+import io.kagami.mirror.sync.configs.core.DestinationConfigs;
+import io.kagami.mirror.sync.configs.core.HeldRecords;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 

@@ -3,9 +3,9 @@ package io.kagami.mirror.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.mirror.copy.fetch.FlightBudget;
+import io.kagami.mirror.copy.fetch.core.FetchPlan;
 import io.kagami.mirror.core.ByteRate;
-import io.kagami.mirror.core.fetch.FetchPlan;
-import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import java.util.HashMap;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.kagami.mirror.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.copy.align.core.EpochSearch;
 import io.kagami.mirror.core.KnownCommon.Memory;
 import io.kagami.mirror.core.OffsetRules.EpochAnswer;
-import io.kagami.mirror.core.align.CutSearch;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -125,12 +125,12 @@ class KnownCommonTest {
     }
 
     private static long cut(Cluster here, Cluster source, long bound) {
-        CutSearch.Local local = new CutSearch.Local(0, here.log.size(), here.last(), here::floor);
-        CutSearch.Step step = CutSearch.begin(local, bound);
-        while (step instanceof CutSearch.Step.Ask ask) {
-            step = CutSearch.next(local, ask, source.leaderAnswers(ask.epoch()));
+        EpochSearch.Local local = new EpochSearch.Local(0, here.log.size(), here.last(), here::floor);
+        EpochSearch.Step step = EpochSearch.begin(local, bound);
+        while (step instanceof EpochSearch.Step.Lookup ask) {
+            step = EpochSearch.next(local, ask, source.leaderAnswers(ask.epoch()));
         }
-        return ((CutSearch.Step.Cut) step).offset();
+        return ((EpochSearch.Step.Common) step).offset();
     }
 
     /**

@@ -13,7 +13,7 @@ import io.kagami.broker.partition.core.Watermarks;
 import io.kagami.log.LogSlice;
 import io.kagami.log.LogView;
 import io.kagami.log.NotLocalException;
-import io.kagami.mirror.core.group.ShareState;
+import io.kagami.mirror.sync.offsets.core.ShareState;
 import io.kagami.protocol.codec.SliceRecords;
 import java.io.IOException;
 import java.util.List;

@@ -1,14 +1,14 @@
 package io.kagami.broker.metadata.core;
 
-import io.kagami.mirror.core.align.CopyBack;
-import io.kagami.mirror.core.config.TargetConfigs;
-import io.kagami.mirror.core.push.Push;
-import io.kagami.mirror.core.push.PushProgress;
-import io.kagami.mirror.core.push.TargetMemory;
-import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
-import io.kagami.mirror.core.push.TargetMemory.Recreation;
-import io.kagami.mirror.core.push.TargetMemory.SavedOffset;
-import io.kagami.mirror.core.push.TargetMemory.SeenOffset;
+import io.kagami.mirror.copy.align.core.CopyBack;
+import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.push.core.PushProgress;
+import io.kagami.mirror.push.core.TargetConfigs;
+import io.kagami.mirror.push.core.TargetMemory;
+import io.kagami.mirror.push.core.TargetMemory.GroupPartition;
+import io.kagami.mirror.push.core.TargetMemory.Recreation;
+import io.kagami.mirror.push.core.TargetMemory.SavedOffset;
+import io.kagami.mirror.push.core.TargetMemory.SeenOffset;
 import io.kagami.protocol.status.Notice;
 import java.util.HashMap;
 import java.util.List;

@@ -1,14 +1,14 @@
 package io.kagami.broker.mirror.core;
 
 import io.kagami.broker.metadata.core.Incident;
-import io.kagami.mirror.core.align.LedgerEntry;
-import io.kagami.mirror.core.align.Salvaged;
-import io.kagami.mirror.core.group.GroupDifference;
-import io.kagami.mirror.core.start.LeftOut;
-import io.kagami.mirror.core.stop.Receipt;
-import io.kagami.mirror.core.stop.Receipt.AbortedTransaction;
-import io.kagami.mirror.core.stop.Receipt.GroupReceipt;
-import io.kagami.mirror.core.stop.Receipt.PartitionReceipt;
+import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.mirror.copy.align.core.Salvaged;
+import io.kagami.mirror.copy.start.core.LeftOut;
+import io.kagami.mirror.failover.core.Receipt;
+import io.kagami.mirror.failover.core.Receipt.AbortedTransaction;
+import io.kagami.mirror.failover.core.Receipt.GroupReceipt;
+import io.kagami.mirror.failover.core.Receipt.PartitionReceipt;
+import io.kagami.mirror.sync.offsets.core.GroupDifference;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.status.Consequence;
 import java.util.LinkedHashMap;

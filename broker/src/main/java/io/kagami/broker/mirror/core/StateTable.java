@@ -1,11 +1,11 @@
 package io.kagami.broker.mirror.core;
 
+import io.kagami.mirror.copy.lag.core.LagClock;
+import io.kagami.mirror.copy.lag.core.LagSample;
 import io.kagami.mirror.core.Completeness;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
-import io.kagami.mirror.core.lag.LagClock;
-import io.kagami.mirror.core.lag.LagSample;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -9,7 +9,7 @@ import io.kagami.broker.network.check.NodeCheck;
 import io.kagami.broker.storage.repair.Repairs;
 import io.kagami.log.DamagedRange;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.ports.LossLedger.Wait;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;

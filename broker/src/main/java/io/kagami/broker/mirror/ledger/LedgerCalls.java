@@ -1,6 +1,6 @@
 package io.kagami.broker.mirror.ledger;
 
-import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.ports.LossLedger.SalvageQuery;
 import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.kagami.broker.mirror.ledger;
 
-import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.ports.LossLedger.SalvageQuery;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -8,7 +8,7 @@ import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.PushRecord;
 import io.kagami.broker.mirror.retain.RetainCalls;
 import io.kagami.broker.network.rpc.NodeCalls;
-import io.kagami.mirror.core.align.CopyBack;
+import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.RetainedRecords;

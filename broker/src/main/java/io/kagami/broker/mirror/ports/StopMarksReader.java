@@ -7,7 +7,7 @@ import io.kagami.log.LogView;
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
-import io.kagami.mirror.core.stop.Receipt.AbortedTransaction;
+import io.kagami.mirror.failover.core.Receipt.AbortedTransaction;
 import io.kagami.mirror.ports.LocalPartitions.StopMarks;
 import java.io.IOException;
 import java.nio.ByteBuffer;

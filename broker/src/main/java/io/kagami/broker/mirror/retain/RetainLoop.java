@@ -15,7 +15,7 @@ import io.kagami.log.RetainedSegments.TailId;
 import io.kagami.log.disk.DiskAction;
 import io.kagami.log.disk.FileReason;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.align.CopyBack;
+import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;

@@ -1,8 +1,8 @@
 package io.kagami.broker.mirror.verify;
 
 import io.kagami.broker.mirror.verify.ReplicaLogs.Range;
-import io.kagami.mirror.core.verify.VisibilityCheck;
-import io.kagami.mirror.core.verify.VisibilityCheck.Candidate;
+import io.kagami.mirror.inspect.core.VisibilityCheck;
+import io.kagami.mirror.inspect.core.VisibilityCheck.Candidate;
 import io.kagami.protocol.MirrorMessages.ReplicaFinding;
 import java.util.List;
 import java.util.Optional;

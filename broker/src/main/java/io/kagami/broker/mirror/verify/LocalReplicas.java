@@ -14,7 +14,7 @@ import io.kagami.log.NotLocalException;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.verify.VisibilityCheck.Outcomes;
+import io.kagami.mirror.inspect.core.VisibilityCheck.Outcomes;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
 import io.netty.buffer.ByteBuf;

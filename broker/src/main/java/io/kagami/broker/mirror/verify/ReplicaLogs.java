@@ -1,6 +1,6 @@
 package io.kagami.broker.mirror.verify;
 
-import io.kagami.mirror.core.verify.VisibilityCheck.Outcomes;
+import io.kagami.mirror.inspect.core.VisibilityCheck.Outcomes;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;

@@ -5,7 +5,7 @@ import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.partition.Partition;
 import io.kagami.log.LogView;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.ports.LossLedger;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.MirrorMessages.ReplicaFinding;

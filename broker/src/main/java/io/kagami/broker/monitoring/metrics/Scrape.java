@@ -17,7 +17,7 @@ import io.kagami.broker.security.core.ImportWarnings;
 import io.kagami.broker.storage.repair.Repairs;
 import io.kagami.broker.storage.scrub.ScrubStatus;
 import io.kagami.log.LogDirectory;
-import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.BuildInfo;
 import io.kagami.protocol.security.CertificateExpiry;

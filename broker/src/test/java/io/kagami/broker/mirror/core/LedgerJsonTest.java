@@ -2,9 +2,9 @@ package io.kagami.broker.mirror.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.core.start.LeftOut;
-import io.kagami.mirror.core.stop.Receipt;
-import io.kagami.mirror.core.stop.Receipt.PartitionReceipt;
+import io.kagami.mirror.copy.start.core.LeftOut;
+import io.kagami.mirror.failover.core.Receipt;
+import io.kagami.mirror.failover.core.Receipt.PartitionReceipt;
 import io.kagami.protocol.status.Consequence;
 import java.util.List;
 import org.apache.kafka.common.Uuid;

@@ -2,8 +2,8 @@ package io.kagami.broker.mirror.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.core.align.LedgerEntry;
-import io.kagami.mirror.core.align.LedgerEntry.Kind;
+import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.mirror.copy.align.core.LedgerEntry.Kind;
 import io.kagami.mirror.ports.MirrorPartition;
 import java.util.HashSet;
 import java.util.List;

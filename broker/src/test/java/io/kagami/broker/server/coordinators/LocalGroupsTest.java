@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalGroups.Rewound;
 import io.kagami.mirror.ports.LocalGroups.Standing;
+import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

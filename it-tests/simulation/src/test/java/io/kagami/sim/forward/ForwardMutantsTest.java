@@ -1,6 +1,6 @@
 package io.kagami.sim.forward;
 
-import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.sim.mutant.Mutant;
 import io.kagami.sim.mutant.MutantSuite;
 import io.kagami.sim.source.WriteFault;
@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 
 /** Each mutant drops one rule of forwarding. Without it, the same scenario passes in {@link ForwardTest}, {@link SwitchTest} or the swarm. */
 class ForwardMutantsTest extends MutantSuite {
-    private static final String PARTITION = "mirror/forward/PartitionForward";
-    private static final String QUEUE = "mirror/forward/ProducerQueue";
+    private static final String PARTITION = "mirror/forward/leader/PartitionForward";
+    private static final String QUEUE = "mirror/forward/leader/ProducerQueue";
     private static final List<Mutant> ALL = List.of(
             mutant(
                     "a leader forwards after the close",

@@ -6,7 +6,7 @@ import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding.Stage;
-import io.kagami.mirror.core.stop.Receipt;
+import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.sim.Seeds;
 import io.kagami.sim.fault.Health;

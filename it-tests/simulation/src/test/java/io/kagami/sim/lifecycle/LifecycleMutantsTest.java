@@ -12,7 +12,7 @@ import java.util.Set;
 class LifecycleMutantsTest extends MutantSuite {
     /** It changes no behaviour. In the simulation's JVM, javac fails to infer these types. */
     private static final Mutant.Edit TRACKER_TYPES = edit(
-            "mirror/coordinator/cut/core/CutTracker",
+            "mirror/cut/coordinator/core/CutTracker",
             "Collectors.toCollection(",
             "Collectors.<PartitionName, Set<PartitionName>>toCollection(");
 
@@ -21,13 +21,13 @@ class LifecycleMutantsTest extends MutantSuite {
                     "a receipt shows a loss as 0",
                     Invariant.HONEST_RECEIPT,
                     edit(
-                            "mirror/core/stop/StopFigures",
+                            "mirror/failover/core/StopFigures",
                             "Math.max(0, sourceEnd - end)",
                             "Math.max(0, end - sourceEnd)")),
             mutant(
                     "a stop does not reserve the mirrored producer IDs",
                     Invariant.FRESH_PRODUCER_IDS,
-                    edit("mirror/leader/StopRunner", "largest < 0 ?", "true ?")),
+                    edit("mirror/failover/leader/StopRunner", "largest < 0 ?", "true ?")),
             mutant(
                     "an aborted transaction begins at its marker",
                     Invariant.ISOLATION,
@@ -71,33 +71,33 @@ class LifecycleMutantsTest extends MutantSuite {
             cutMutant(
                     "the cut keeps a commit that is not whole",
                     TRACKER_TYPES,
-                    edit("mirror/coordinator/cut/core/CutTracker", "&& isWhole(commit)", ""),
+                    edit("mirror/cut/coordinator/core/CutTracker", "&& isWhole(commit)", ""),
                     // Its other pieces are kept when they arrive. Otherwise they would only stall the cut.
                     edit(
-                            "mirror/coordinator/cut/core/CutTracker",
+                            "mirror/cut/coordinator/core/CutTracker",
                             "} return keeps;",
                             "commit.pieces().clear(); } return keeps && commit.hasAllMarkers();")),
             cutMutant(
                     "the cut keeps a commit out of order",
                     TRACKER_TYPES,
-                    edit("mirror/coordinator/cut/core/CutTracker", "&& isInOrder(commit)", "")),
+                    edit("mirror/cut/coordinator/core/CutTracker", "&& isInOrder(commit)", "")),
             cutMutant(
                     "the cut keeps a commit without its input",
                     TRACKER_TYPES,
-                    edit("mirror/coordinator/cut/core/CutTracker", "&& hasInput(commit)", "")),
+                    edit("mirror/cut/coordinator/core/CutTracker", "&& hasInput(commit)", "")),
             cutMutant(
                     "a failover to the cut appends no COMMIT",
-                    edit("mirror/leader/CutSteps", "cut.committed().isEmpty()", "true")),
+                    edit("mirror/cut/leader/CutSteps", "cut.committed().isEmpty()", "true")),
             storedMutant(
                     "a failover ignores the stored mode",
                     edit(
-                            "mirror/core/stop/FailoverChoice",
+                            "mirror/failover/core/FailoverChoice",
                             "mode != null && Mode.in(options)",
                             "false && Mode.in(options)")),
             storedMutant(
                     "a check states the age of the latest offsets instead of the covered ones",
                     edit(
-                            "mirror/coordinator/stop/Assessor",
+                            "mirror/failover/stop/Assessor",
                             "mode == FailoverChoice.Mode.LATEST ?",
                             "mode != FailoverChoice.Mode.CONSISTENT ?")),
             mistakeMutant(
@@ -113,7 +113,7 @@ class LifecycleMutantsTest extends MutantSuite {
             mistakeMutant(
                     "the source's change to compaction is not held",
                     Invariant.LAST_COPY,
-                    edit("mirror/core/config/ConfigRules", "starts(COMPACT)", "false")),
+                    edit("mirror/sync/configs/core/ConfigRules", "starts(COMPACT)", "false")),
             mistakeMutant(
                     "the offsets of the source's recreated topic reach the old copy",
                     Invariant.OLD_COPY,
@@ -121,17 +121,17 @@ class LifecycleMutantsTest extends MutantSuite {
             mistakeMutant(
                     "the source's retention is reported as a mistake",
                     Invariant.SILENT_PURGE,
-                    edit("mirror/core/config/SourceRetention", "ms < 0 ?", "true ?")),
+                    edit("mirror/sync/configs/core/SourceRetention", "ms < 0 ?", "true ?")),
             adviceMutant(
                     "the advice for a push replaces the topic of another source",
                     edit(
-                            "mirror/coordinator/push/PushPlan",
+                            "mirror/push/coordinator/PushPlan",
                             "&& (unproven || recreates || target.partitions() > local.partitions())",
                             "&& false")),
             adviceMutant(
                     "the advice to end a hold starts a policy that the source has dropped",
                     edit(
-                            "mirror/core/config/SourcePolicy",
+                            "mirror/sync/configs/core/SourcePolicy",
                             "if (!isReplaced(topic))",
                             "if (true || !isReplaced(topic))")),
             bucketMutant(

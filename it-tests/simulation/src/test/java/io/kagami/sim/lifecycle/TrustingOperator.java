@@ -1,7 +1,7 @@
 package io.kagami.sim.lifecycle;
 
+import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;

@@ -1,6 +1,6 @@
 package io.kagami.sim.mirror;
 
-import io.kagami.mirror.core.group.GroupPosition;
+import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.sim.client.Admin;
 import io.kagami.sim.client.Client;
 import io.kagami.sim.client.Records;

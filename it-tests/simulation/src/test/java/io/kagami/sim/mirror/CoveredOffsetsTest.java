@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.core.stop.Receipt;
-import io.kagami.mirror.core.stop.Receipt.GroupReceipt;
+import io.kagami.mirror.failover.core.Receipt;
+import io.kagami.mirror.failover.core.Receipt.GroupReceipt;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

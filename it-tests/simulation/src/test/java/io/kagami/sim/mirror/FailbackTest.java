@@ -6,11 +6,11 @@ import static io.kagami.sim.mirror.Stops.startRefusal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.mirror.copy.align.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.core.align.LedgerEntry;
-import io.kagami.mirror.core.align.LedgerEntry.Kind;
 import io.kagami.protocol.MirrorMessages;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirroredCut;

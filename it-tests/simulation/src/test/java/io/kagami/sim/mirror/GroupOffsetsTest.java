@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.group.GroupDifference;
-import io.kagami.mirror.core.stop.Receipt;
-import io.kagami.mirror.core.stop.Receipt.GroupReceipt;
+import io.kagami.mirror.failover.core.Receipt;
+import io.kagami.mirror.failover.core.Receipt.GroupReceipt;
+import io.kagami.mirror.sync.offsets.core.GroupDifference;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.Notice;

@@ -4,9 +4,9 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.align.LedgerEntry;
-import io.kagami.mirror.core.config.RetentionRules;
+import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

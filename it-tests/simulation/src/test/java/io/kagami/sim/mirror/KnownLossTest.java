@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.stop.ReceiptText;
+import io.kagami.mirror.failover.core.ReceiptText;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.StopForecast;

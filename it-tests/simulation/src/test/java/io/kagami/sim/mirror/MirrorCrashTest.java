@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.source.SourceLog;

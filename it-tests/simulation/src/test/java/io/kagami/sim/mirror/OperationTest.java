@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.stop.Receipt;
+import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsRequest;

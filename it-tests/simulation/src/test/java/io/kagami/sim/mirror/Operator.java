@@ -2,9 +2,9 @@ package io.kagami.sim.mirror;
 
 import io.kagami.broker.mirror.core.LedgerJson;
 import io.kagami.cli.CliAccess;
+import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.align.LedgerEntry;
-import io.kagami.mirror.core.stop.Receipt;
+import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.MirrorMessages;

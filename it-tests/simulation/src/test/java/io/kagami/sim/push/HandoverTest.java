@@ -11,8 +11,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.config.RetentionRules;
-import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.mirror.Applications;

@@ -5,7 +5,7 @@ import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.push.core.Push;
 import io.kagami.protocol.records.SalvageName;
 import io.kagami.sim.Seeds;
 import io.kagami.sim.bucket.SimBucket;

@@ -1,6 +1,6 @@
 package io.kagami.sim.push;
 
-import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.push.core.Push;
 import io.kagami.sim.mutant.Mutant;
 import io.kagami.sim.mutant.MutantSuite;
 import io.kagami.sim.source.WriteFault;
@@ -16,29 +16,29 @@ class PushMutantsTest extends MutantSuite {
                     "a push does not wait after an unanswered write",
                     Invariant.NO_NEEDLESS_FAILURE,
                     world -> PushTest.failWrites(world, WriteFault.LATE),
-                    Mutant.edit("mirror/push/PushWriter", "owner.onUnanswered();", "")),
+                    Mutant.edit("mirror/push/leader/PushWriter", "owner.onUnanswered();", "")),
             mutant(
                     "a push pipelines old records",
                     Invariant.NO_NEEDLESS_FAILURE,
                     PushTest::rejectOldRecords,
-                    Mutant.edit("mirror/push/PushWriter", "nowMs < forgottenAtMs", "true")),
+                    Mutant.edit("mirror/push/leader/PushWriter", "nowMs < forgottenAtMs", "true")),
             mutant(
                     "a push ignores the base offset",
                     Invariant.IDENTICAL_PUSH,
                     PushTest::writeBetweenBatches,
-                    Mutant.edit("mirror/push/PushWriter", "offset != write.offset()", "false")),
+                    Mutant.edit("mirror/push/leader/PushWriter", "offset != write.offset()", "false")),
             mutant(
                     "a handover does not compare",
                     Invariant.IDENTICAL_PUSH,
                     PushTest::handOverChangedRecord,
-                    Mutant.edit("mirror/push/PartitionPush", "Math.min(confirmed, firstOffset())", "confirmed"),
-                    Mutant.edit("mirror/push/TargetCheck", "before.difference() != null", "false")),
+                    Mutant.edit("mirror/push/leader/PartitionPush", "Math.min(confirmed, firstOffset())", "confirmed"),
+                    Mutant.edit("mirror/push/leader/TargetCheck", "before.difference() != null", "false")),
             mutant(
                     "a handover accepts a target that has become shorter",
                     Invariant.COMPLETE_HANDOVER,
                     world -> HandoverTest.shortenTargetAt(world, Push.Stage.RESTORING),
                     Mutant.edit(
-                            "mirror/coordinator/push/core/HandoverState",
+                            "mirror/push/coordinator/core/HandoverState",
                             "decided ? targetEnd >= comparedEnd : targetEnd == comparedEnd",
                             "decided || targetEnd <= comparedEnd")),
             mutant(
@@ -46,7 +46,7 @@ class PushMutantsTest extends MutantSuite {
                     Invariant.COMPLETE_HANDOVER,
                     HandoverTest::writeDuringHandover,
                     Mutant.edit(
-                            "mirror/core/push/Push",
+                            "mirror/push/core/Push",
                             "return this == CLOSED || this == RESTORING || this == HANDED_OVER;",
                             "return this == HANDED_OVER;")));
 

@@ -2,10 +2,10 @@ package io.kagami.sim.push;
 
 import static io.kagami.sim.mirror.Operator.ok;
 
+import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.core.align.LedgerEntry;
-import io.kagami.mirror.core.group.GroupPosition;
-import io.kagami.mirror.core.stop.Receipt;
+import io.kagami.mirror.failover.core.Receipt;
+import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;

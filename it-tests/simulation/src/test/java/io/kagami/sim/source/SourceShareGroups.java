@@ -1,7 +1,7 @@
 package io.kagami.sim.source;
 
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.core.group.ShareState.Delivery;
+import io.kagami.mirror.sync.offsets.core.ShareState.Delivery;
 import io.kagami.protocol.PrivateMessage;
 import java.util.Comparator;
 import java.util.EnumSet;

@@ -2,14 +2,14 @@ package io.kagami.mirror.sync.acls;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.acl.DestinationAcls;
-import io.kagami.mirror.core.acl.MissingRights;
-import io.kagami.mirror.core.acl.SourceAcls;
-import io.kagami.mirror.core.acl.SourceLogins;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceSecurity;
+import io.kagami.mirror.sync.acls.core.DestinationAcls;
+import io.kagami.mirror.sync.acls.core.MissingRights;
+import io.kagami.mirror.sync.acls.core.SourceAcls;
+import io.kagami.mirror.sync.acls.core.SourceLogins;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.security.ClientName;

@@ -2,8 +2,6 @@ package io.kagami.mirror.sync.configs;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Feature;
-import io.kagami.mirror.core.config.DestinationConfigs;
-import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -12,6 +10,8 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.sync.configs.core.DestinationConfigs;
+import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.HashMap;

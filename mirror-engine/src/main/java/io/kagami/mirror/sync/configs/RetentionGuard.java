@@ -2,11 +2,11 @@ package io.kagami.mirror.sync.configs;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.TailSearch.Verdict;
-import io.kagami.mirror.core.config.DestinationConfigs;
-import io.kagami.mirror.core.config.HeldRecords;
-import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.RetentionCheck;
+import io.kagami.mirror.sync.configs.core.DestinationConfigs;
+import io.kagami.mirror.sync.configs.core.HeldRecords;
+import io.kagami.mirror.sync.configs.core.RetentionRules;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;

@@ -1,12 +1,12 @@
 package io.kagami.mirror.sync.configs;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.config.ConfigRules.Action;
-import io.kagami.mirror.core.config.ConfigRules.Change;
-import io.kagami.mirror.core.config.DestinationConfigs;
-import io.kagami.mirror.core.config.EffectiveConfigs;
-import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.source.SourceConfigs;
+import io.kagami.mirror.sync.configs.core.ConfigRules.Action;
+import io.kagami.mirror.sync.configs.core.ConfigRules.Change;
+import io.kagami.mirror.sync.configs.core.DestinationConfigs;
+import io.kagami.mirror.sync.configs.core.EffectiveConfigs;
+import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Remedy;

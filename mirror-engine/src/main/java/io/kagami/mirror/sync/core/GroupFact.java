@@ -1,7 +1,7 @@
 package io.kagami.mirror.sync.core;
 
-import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.sync.offsets.core.SyncedOffset;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;

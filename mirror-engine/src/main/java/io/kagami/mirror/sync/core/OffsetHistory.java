@@ -1,6 +1,6 @@
 package io.kagami.mirror.sync.core;
 
-import io.kagami.mirror.core.group.GroupPosition;
+import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;

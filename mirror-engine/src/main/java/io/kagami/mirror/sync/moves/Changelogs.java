@@ -6,7 +6,7 @@ import io.kagami.mirror.TopicOrigins;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.StreamsTopics;
-import io.kagami.mirror.core.stop.Receipt;
+import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;

@@ -2,8 +2,6 @@ package io.kagami.mirror.sync.offsets;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.group.GroupPosition;
-import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -15,6 +13,8 @@ import io.kagami.mirror.status.LogStatus;
 import io.kagami.mirror.sync.core.GroupFact;
 import io.kagami.mirror.sync.core.GroupProblems;
 import io.kagami.mirror.sync.offsets.GroupRound.Purpose;
+import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.sync.offsets.core.SyncedOffset;
 import io.kagami.mirror.sync.timer.SyncTimer.Done;
 import io.kagami.mirror.sync.timer.SyncTimer.Outcome;
 import io.kagami.protocol.Printable;

@@ -1,11 +1,11 @@
 package io.kagami.mirror.sync.offsets;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.sync.core.GroupFact;
+import io.kagami.mirror.sync.offsets.core.SyncedOffset;
 import io.kagami.protocol.LongNames;
 import java.util.Collection;
 import java.util.HashMap;

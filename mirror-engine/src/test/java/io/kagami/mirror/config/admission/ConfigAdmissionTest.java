@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.MirrorKey;
-import io.kagami.mirror.core.stop.FailoverChoice;
-import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.credentials.MirrorCredentials;
+import io.kagami.mirror.failover.core.FailoverChoice;
+import io.kagami.mirror.failover.core.OffsetGap;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.protocol.security.SecurityFault;

@@ -2,8 +2,6 @@ package io.kagami.mirror.sync.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.core.group.SyncedOffset;
-import io.kagami.mirror.core.group.SyncedOffset.State;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.sync.core.GroupFact.AwaitsUpgrade;
 import io.kagami.mirror.sync.core.GroupFact.DeadLetters;
@@ -13,6 +11,8 @@ import io.kagami.mirror.sync.core.GroupFact.Offset;
 import io.kagami.mirror.sync.core.GroupFact.ShareRepeats;
 import io.kagami.mirror.sync.core.GroupFact.UnsyncedShare;
 import io.kagami.mirror.sync.core.GroupFact.WriteBack;
+import io.kagami.mirror.sync.offsets.core.SyncedOffset;
+import io.kagami.mirror.sync.offsets.core.SyncedOffset.State;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;

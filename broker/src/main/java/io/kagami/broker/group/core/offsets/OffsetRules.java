@@ -20,7 +20,7 @@ import io.kagami.broker.group.core.record.ShareGroupRecord;
 import io.kagami.broker.group.core.share.ShareGroup;
 import io.kagami.broker.group.core.share.ShareGroups;
 import io.kagami.broker.partition.shard.core.Allowance;
-import io.kagami.mirror.core.group.GroupPosition;
+import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.LongNames;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

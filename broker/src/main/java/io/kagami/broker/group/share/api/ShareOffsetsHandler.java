@@ -9,7 +9,7 @@ import io.kagami.broker.network.api.Repeats;
 import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.broker.partition.api.fetch.HighWatermarks;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.core.group.ShareState;
+import io.kagami.mirror.sync.offsets.core.ShareState;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.platform.Tasks;

@@ -1,6 +1,6 @@
 package io.kagami.broker.group.share.core;
 
-import io.kagami.mirror.core.group.ShareState;
+import io.kagami.mirror.sync.offsets.core.ShareState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -3,10 +3,10 @@ package io.kagami.broker.group.share.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.group.GroupSettings;
-import io.kagami.mirror.core.group.GroupPosition;
-import io.kagami.mirror.core.group.ShareState;
-import io.kagami.mirror.core.group.ShareState.Delivery;
-import io.kagami.mirror.core.group.ShareState.Range;
+import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.mirror.sync.offsets.core.ShareState;
+import io.kagami.mirror.sync.offsets.core.ShareState.Delivery;
+import io.kagami.mirror.sync.offsets.core.ShareState.Range;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

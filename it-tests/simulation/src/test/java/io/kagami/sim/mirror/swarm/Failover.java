@@ -1,8 +1,8 @@
 package io.kagami.sim.mirror.swarm;
 
 import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.status.FailoverLosses;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.Severity;

@@ -20,59 +20,61 @@ class MirrorMutantsTest extends MutantSuite {
                     "a range is taken as proof of a hole before it",
                     Invariant.NO_SILENT_GAP,
                     swarm(Event.BACKLOG),
-                    never("mirror/core/fetch/RangePlan", "first.span().startOffset() > logEndOffset"),
-                    edit("mirror/core/fetch/BatchSpan", "logEndOffset == requested", "logEndOffset <= requested")),
+                    never("mirror/copy/fetch/core/RangePlan", "first.span().startOffset() > logEndOffset"),
+                    edit("mirror/copy/fetch/core/BatchSpan", "logEndOffset == requested", "logEndOffset <= requested")),
             mutant(
                     "an empty throttled response counts as a measurement",
                     Invariant.HONEST_LAG,
                     Scenario.EMPTY_THROTTLED_RESPONSES::run,
-                    never("mirror/fetch/SourceFetcher", "body.throttleTimeMs() > 0 && body.responses().isEmpty()")),
+                    never(
+                            "mirror/copy/fetch/SourceFetcher",
+                            "body.throttleTimeMs() > 0 && body.responses().isEmpty()")),
             mutant(
                     "a drain trusts the partitions that it knows",
                     Invariant.COMPLETE_DRAIN,
                     Scenario.PARTITION_ADDED_DURING_DRAIN::run,
-                    never("mirror/coordinator/stop/DrainRounds", "onSource.partitions().size() != parts.size()"),
-                    never("mirror/coordinator/stop/DrainRun", "source.partitions(topic.name()) > topic.partitions()")),
+                    never("mirror/failover/stop/DrainRounds", "onSource.partitions().size() != parts.size()"),
+                    never("mirror/failover/stop/DrainRun", "source.partitions(topic.name()) > topic.partitions()")),
             mutant(
                     "a drain ignores the lag",
                     Invariant.COMPLETE_DRAIN,
                     Scenario.FAILOVER_WITH_A_BACKLOG::run,
-                    never("mirror/coordinator/stop/core/DrainRound", "lag > 0")),
+                    never("mirror/failover/stop/core/DrainRound", "lag > 0")),
             mutant(
                     "the check ignores the lag",
                     Invariant.READINESS,
                     Scenario.FAILOVER_WITH_A_BACKLOG::run,
                     edit(
-                            "mirror/coordinator/inspect/ReadinessCheck",
+                            "mirror/inspect/ReadinessCheck",
                             "FailoverLag.problem(lag, lagMs,",
                             "FailoverLag.problem(0, 0,")),
             mutant(
                     "the check ignores the source of a stopped topic",
                     Invariant.READINESS,
                     Scenario.DRILL_LEAVES_A_TOPIC_STOPPED::run,
-                    never("mirror/coordinator/tail/TailWatch", "unsaved > knownLoss(topic)")),
+                    never("mirror/failover/tail/TailWatch", "unsaved > knownLoss(topic)")),
             mutant(
                     "the check counts records that are not replicated",
                     Invariant.READINESS,
                     Scenario.CHECK_WITH_A_HUNG_FOLLOWER::run,
-                    edit("mirror/fetch/ReplicatedCatchUp", " && oldest.endOffset() <= committedEnd", "")),
+                    edit("mirror/copy/fetch/ReplicatedCatchUp", " && oldest.endOffset() <= committedEnd", "")),
             mutant(
                     "checksums are not verified",
                     Invariant.IDENTICAL_BATCHES,
                     Scenario.DAMAGED_BATCHES::run,
                     edit(
-                            "mirror/fetch/FetchResponseHandler",
+                            "mirror/copy/fetch/FetchResponseHandler",
                             "BatchWalker.walk(batches, true)",
                             "BatchWalker.walk(batches, false)")),
             mutant(
                     "a response is appended wherever the log ends",
                     Invariant.NO_DUPLICATE,
                     Scenario.REFETCH_DURING_APPEND::run,
-                    edit("mirror/fetch/FetcherPool", "|| part.isWriting()", ""),
+                    edit("mirror/copy/fetch/FetcherPool", "|| part.isWriting()", ""),
                     never(
-                            "mirror/fetch/FetchResponseHandler",
+                            "mirror/copy/fetch/FetchResponseHandler",
                             "part.isWriting() && !part.tail().startedOn(from.connection())"),
-                    edit("mirror/fetch/TailCheck", "!probe.canCompare(part.id(), at, part.sourceStart())", "true"),
+                    edit("mirror/copy/fetch/TailCheck", "!probe.canCompare(part.id(), at, part.sourceStart())", "true"),
                     never("broker/partition/MirrorWrites", "log.view().endOffset() != expectedEndOffset"),
                     never("log/SegmentedLog", "base < next")),
             mutant(
@@ -80,11 +82,11 @@ class MirrorMutantsTest extends MutantSuite {
                     Invariant.IDENTICAL_BATCHES,
                     Scenario.FALSE_EPOCHS::run,
                     never("log/SegmentedLog", "BatchHeader.leaderEpoch(batches, at) > leaderEpoch"),
-                    never("mirror/core/fetch/BatchRules", "walk.maxEpoch() > facts.metadataEpoch()"),
-                    never("mirror/core/fetch/BatchRules", "fence.action() == Action.FAIL"),
-                    never("mirror/core/fetch/BatchRules", "fence.action() == Action.FENCE"),
+                    never("mirror/copy/fetch/core/BatchRules", "walk.maxEpoch() > facts.metadataEpoch()"),
+                    never("mirror/copy/fetch/core/BatchRules", "fence.action() == Action.FAIL"),
+                    never("mirror/copy/fetch/core/BatchRules", "fence.action() == Action.FENCE"),
                     edit(
-                            "mirror/core/fetch/BatchRules",
+                            "mirror/copy/fetch/core/BatchRules",
                             "EpochFence.requireCovered(walk.maxEpoch(), facts.localEpoch());",
                             "")),
             mutant(
@@ -93,20 +95,20 @@ class MirrorMutantsTest extends MutantSuite {
                     Scenario.FALSE_EPOCHS::run,
                     never("log/SegmentedLog", "BatchHeader.leaderEpoch(batches, at) > leaderEpoch"),
                     never("log/core/BatchWalker", "epoch >= 0 && epoch < maxEpoch"),
-                    edit("mirror/core/fetch/BatchRules", "walk.maxEpoch()", "walk.lastEpoch()")),
+                    edit("mirror/copy/fetch/core/BatchRules", "walk.maxEpoch()", "walk.lastEpoch()")),
             mutant(
                     "a closed mirror keeps its connections and accepts their responses",
                     Invariant.PROGRESS,
                     Scenario.DELETED_MIRROR::run,
-                    edit("mirror/fetch/SourceFetcher", "used != connection || closed", "used != connection"),
-                    edit("mirror/fetch/SourceFetcher", "parts.clear(); if (connection != null) {", "if (false) {"),
+                    edit("mirror/copy/fetch/SourceFetcher", "used != connection || closed", "used != connection"),
+                    edit("mirror/copy/fetch/SourceFetcher", "parts.clear(); if (connection != null) {", "if (false) {"),
                     edit("mirror/source/SourceCluster", "client.close();", "")),
             mutant(
                     "a diverged log is truncated to its high watermark",
                     Invariant.PROGRESS,
                     Scenario.UNCLEAN_ELECTION::run,
                     edit(
-                            "mirror/align/Alignment",
+                            "mirror/copy/align/Alignment",
                             "then.found(at, common);",
                             "then.found(at, new Found.Point(at.highWatermark(), at.highWatermark(), 0, false));")),
             mutant(
@@ -114,7 +116,7 @@ class MirrorMutantsTest extends MutantSuite {
                     Invariant.CONSISTENCY,
                     Scenario.UNCLEAN_ELECTION_WITHOUT_A_REPLICA::run,
                     edit(
-                            "mirror/align/LogTruncator",
+                            "mirror/copy/align/LogTruncator",
                             "replicasApart(part.id(), all)",
                             "replicasApart(part.id(), false)")),
             mutant(
@@ -140,7 +142,7 @@ class MirrorMutantsTest extends MutantSuite {
                     Invariant.NO_UNASKED_TRUNCATION,
                     Scenario.UNCLEAN_ELECTION::run,
                     edit(
-                            "mirror/align/LogTruncator",
+                            "mirror/copy/align/LogTruncator",
                             "return mirror.ledger().add(entry);",
                             "return CompletableFuture.completedFuture(entry);")),
             mutant(
@@ -148,7 +150,7 @@ class MirrorMutantsTest extends MutantSuite {
                     Invariant.CLEAN_STOP,
                     Scenario.STOP_WITH_OPEN_TRANSACTIONS::run,
                     edit(
-                            "mirror/core/stop/StopSequence",
+                            "mirror/failover/core/StopSequence",
                             "new StopSequence(Step.EPOCH, stopId, stored, -1,",
                             "new StopSequence(Step.ABORT, stopId, stored, Math.max(0, stored.epoch()),")),
             mutant(
@@ -163,7 +165,7 @@ class MirrorMutantsTest extends MutantSuite {
                     Invariant.MIRROR_STATES,
                     Scenario.PAUSE::run,
                     edit(
-                            "mirror/leader/PartitionLifecycle",
+                            "mirror/runtime/leader/PartitionLifecycle",
                             "shared.fetchers().stop(fetch); quiescing = true;",
                             "quiescing = true;")),
             mutant(
@@ -171,7 +173,7 @@ class MirrorMutantsTest extends MutantSuite {
                     Invariant.MIRROR_STATES,
                     Scenario.RESUME_WITHOUT_FSYNC::run,
                     edit(
-                            "mirror/leader/StateWriter",
+                            "mirror/runtime/leader/StateWriter",
                             "proposing = true;",
                             "proposing = true; listener.stayed(step.effects());")),
             mutant(
@@ -184,7 +186,7 @@ class MirrorMutantsTest extends MutantSuite {
                     Invariant.MIRROR_STATES,
                     swarm(Event.STOP, Event.PAUSE, Event.RESUME),
                     edit(
-                            "mirror/coordinator/operation/TopicSelection",
+                            "mirror/operation/TopicSelection",
                             "!topic.role().isMirrored() && words.contains(topic.name())",
                             "words.isEmpty()")),
             mutant(
@@ -196,7 +198,7 @@ class MirrorMutantsTest extends MutantSuite {
                     "synced offsets go back",
                     Invariant.SYNCED_OFFSETS,
                     Scenario.LOCAL_COMMIT_AHEAD::run,
-                    edit("mirror/core/group/GroupRules", "ahead && changed", "ahead")),
+                    edit("mirror/sync/offsets/core/GroupRules", "ahead && changed", "ahead")),
             mutant(
                     "the log start follows beyond the log end",
                     Invariant.NO_SILENT_GAP,
@@ -205,9 +207,9 @@ class MirrorMutantsTest extends MutantSuite {
                             "log/SegmentedLog",
                             "if (newStart > endOffset) {",
                             "if (newStart > endOffset) { restartAt(newStart); } else if (false) {"),
-                    never("mirror/fetch/LogStartFollower", "part.sourceStart() > part.reached(at.endOffset())"),
+                    never("mirror/copy/fetch/LogStartFollower", "part.sourceStart() > part.reached(at.endOffset())"),
                     edit(
-                            "mirror/fetch/LogStartFollower",
+                            "mirror/copy/fetch/LogStartFollower",
                             "Math.min(Math.min(part.sourceStart(), part.heldOffset()), at.endOffset())",
                             "part.sourceStart()")),
             mutant(
@@ -238,12 +240,12 @@ class MirrorMutantsTest extends MutantSuite {
                     "a lifecycle survives a new election",
                     Invariant.PROGRESS,
                     Scenario.UNNOTICED_LOSS_OF_LEADERSHIP::run,
-                    never("mirror/leader/MirrorLeader", "part.electedEpoch() != electedEpoch")),
+                    never("mirror/runtime/leader/MirrorLeader", "part.electedEpoch() != electedEpoch")),
             mutant(
                     "a cancelled truncation retracts the ledger entry of its successor",
                     Invariant.NO_UNASKED_TRUNCATION,
                     Scenario.TRUNCATION_CANCELLED_AND_REPEATED::run,
-                    edit("mirror/align/LogTruncator", "earlier == null", "earlier != decided")),
+                    edit("mirror/copy/align/LogTruncator", "earlier == null", "earlier != decided")),
             mutant(
                     "a former leader rewinds groups",
                     Invariant.SYNCED_OFFSETS,
@@ -315,7 +317,7 @@ class MirrorMutantsTest extends MutantSuite {
                             "reset -> replicated(local)",
                             "reset -> CompletableFuture.completedFuture(position(local, local.view()))"),
                     edit(
-                            "mirror/core/stop/StopSequence",
+                            "mirror/failover/core/StopSequence",
                             "if (at.highWatermark() < at.endOffset()) {",
                             "if (false) {")));
 

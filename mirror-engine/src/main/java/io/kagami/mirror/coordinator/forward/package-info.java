@@ -1,2 +1,0 @@
-/** Turns forwarding on and off, reports who still uses the source, and holds the writes for a drain. */
-package io.kagami.mirror.coordinator.forward;

@@ -1,2 +1,0 @@
-/** The commands that change nothing: describe, plan, check and verify. */
-package io.kagami.mirror.coordinator.inspect;

@@ -1,2 +1,0 @@
-/** The decisions of a handover, without clock, I/O or threads. */
-package io.kagami.mirror.coordinator.push.core;

@@ -1,2 +1,0 @@
-/** The decisions of a restore, without clock, I/O or threads. */
-package io.kagami.mirror.coordinator.restore.core;

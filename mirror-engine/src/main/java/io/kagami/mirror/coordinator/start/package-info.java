@@ -1,2 +1,0 @@
-/** Starts topics, by a command or by discovery. */
-package io.kagami.mirror.coordinator.start;

@@ -1,2 +1,0 @@
-/** The decisions of a drain, without clock, I/O or threads. */
-package io.kagami.mirror.coordinator.stop.core;

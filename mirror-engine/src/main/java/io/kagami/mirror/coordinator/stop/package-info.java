@@ -1,2 +1,0 @@
-/** Failovers and drains, their dry runs and their receipts. */
-package io.kagami.mirror.coordinator.stop;

@@ -1,0 +1,382 @@
+package io.kagami.mirror.copy.align;
+
+import io.kagami.log.core.BatchWalker;
+import io.kagami.log.core.BatchWalker.Walk;
+import io.kagami.log.core.GapPadding;
+import io.kagami.log.core.ProducerEntry;
+import io.kagami.log.core.Removal;
+import io.kagami.mirror.LeaderContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.Lifecycle;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.peer.LeaderEvents;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.LocalPartitions.Result;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.DeletionCheck;
+import io.kagami.mirror.status.DeletionCheck.Deletion;
+import io.kagami.mirror.status.DeletionCheck.Mistake;
+import io.kagami.mirror.status.RetentionCheck;
+import io.kagami.mirror.status.RetentionCheck.Verdict;
+import io.kagami.protocol.records.RecordSlices;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Handles a source whose log starts above the destination's end. The log restarts there, or is padded up to there while a consistent cut or a hold needs its
+ * records, or the partition fails, by policy or to keep its records. Used on the mirror's loop only.
+ */
+final class RetentionGaps {
+    private static final Logger LOG = LoggerFactory.getLogger(RetentionGaps.class);
+    private static final int BATCH_BYTES = 256 << 10;
+
+    private final LeaderContext mirror;
+    private final SourceCluster source;
+    private final TruncationPlanner planner;
+    private final LogTruncator truncator;
+    private final TruncationGuard guard;
+    private final RetentionCheck retention;
+    private final DeletionCheck deletions;
+    private final LeaderEvents events;
+
+    /**
+     * Continuations run only while {@code current} is true.
+     *
+     * @param then runs when the log continues at the source's log start
+     * @param retry repeats the alignment, with the reason
+     */
+    record Gap(
+            PartitionAlignment part,
+            BooleanSupplier current,
+            Position at,
+            long firstMissing,
+            long sourceStart,
+            Runnable then,
+            Consumer<String> retry)
+            implements Cancellable {
+        MirrorPartition id() {
+            return part.id();
+        }
+
+        Gap from(long offset) {
+            return new Gap(part, current, at, offset, sourceStart, then, retry);
+        }
+    }
+
+    RetentionGaps(
+            LeaderContext mirror,
+            SourceCluster source,
+            TruncationPlanner planner,
+            LogTruncator truncator,
+            TruncationGuard guard,
+            RetentionCheck retention,
+            DeletionCheck deletions,
+            LeaderEvents events) {
+        this.events = events;
+        this.mirror = mirror;
+        this.source = source;
+        this.planner = planner;
+        this.truncator = truncator;
+        this.guard = guard;
+        this.retention = retention;
+        this.deletions = deletions;
+    }
+
+    /**
+     * This cluster has had the handed-over records, so their deletion is no loss, unless it would have kept them.
+     *
+     * @param follow moves the log to the source's log start offset without a ledger entry
+     */
+    void handle(Gap gap, Runnable follow) {
+        long handedOver = mirror.handedOverOffset(gap.id());
+        if (gap.firstMissing() >= handedOver) {
+            loseRecords(gap);
+            return;
+        }
+        retention.check(gap.id().topic(), gap.current(), gap.ifCurrent(verdict -> {
+            if (verdict == Verdict.UNKNOWN) {
+                handle(gap, follow);
+            } else if (verdict != Verdict.DELETE) {
+                loseRecords(gap);
+            } else {
+                unlessUnread(
+                        gap,
+                        handedOver,
+                        gap.sourceStart() > handedOver ? () -> loseRecords(gap.from(handedOver)) : follow);
+            }
+        }));
+    }
+
+    /** A failover restores the handed-over records, so the partition halts if a group still needs them, or if that cannot be known. */
+    private void unlessUnread(Gap gap, long handedOver, Runnable delete) {
+        Consumer<String> keep = reason -> {
+            if (planner.permitted(gap.part(), Permit.TRUNCATE_LOCAL)) {
+                restart(gap);
+            } else {
+                halt(gap, kept(gap, reason));
+            }
+        };
+        mirror.onLoop(
+                deletions.findMistakeInCopyBack(new Deletion(gap.id(), 0, Math.min(gap.sourceStart(), handedOver), -1)),
+                gap.ifCurrent(mistake -> mistake.map(Mistake::cause).ifPresentOrElse(keep, delete)),
+                gap.ifCurrent(failure -> keep.accept(Texts.reason(failure))));
+    }
+
+    private void loseRecords(Gap gap) {
+        long lastMissing = gap.sourceStart() - 1;
+        if (mirror.config().haltOnRetentionGap()) {
+            halt(gap, StatusCode.RETENTION_GAP_HALTED.of(gap.firstMissing(), lastMissing, mirror.name()));
+        } else if (beginsMirroring(gap)) {
+            retention.check(gap.id().topic(), gap.current(), gap.ifCurrent(verdict -> {
+                switch (verdict) {
+                    case DELETE -> restart(gap);
+                    case UNKNOWN -> loseRecords(gap);
+                    case HELD, OWN_RETENTION -> findEnd(gap, end -> keepLog(gap, end));
+                }
+            }));
+        } else if (planner.permitted(gap.part(), Permit.TRUNCATE_LOCAL)) {
+            restart(gap);
+        } else if (gap.at().isEmpty() && gap.firstMissing() >= mirror.handedOverOffset(gap.id())) {
+            pass(gap);
+        } else {
+            gap.part()
+                    .owner()
+                    .note(StatusCode.RETENTION_GAP
+                                    .of(gap.firstMissing(), lastMissing)
+                                    .cause()
+                            + "; waiting for the source's topic configs before destination records are deleted");
+            retention.check(gap.id().topic(), gap.current(), gap.ifCurrent(verdict -> {
+                gap.part().owner().note(null);
+                switch (verdict) {
+                    case DELETE -> pass(gap);
+                    case UNKNOWN -> loseRecords(gap);
+                    case HELD -> halt(gap, kept(gap, "the source's deletion of them is held"));
+                    case OWN_RETENTION -> halt(gap, kept(gap, "the destination topic has its own retention"));
+                }
+            }));
+        }
+    }
+
+    private Notice kept(Gap gap, String reason) {
+        // The retained records of a handover would be deleted too.
+        long start = gap.at().isEmpty() ? gap.firstMissing() : gap.at().startOffset();
+        long end = Math.max(gap.at().endOffset(), Math.min(gap.sourceStart(), mirror.handedOverOffset(gap.id())));
+        return StatusCode.RETENTION_GAP_KEPT.of(
+                gap.firstMissing(),
+                gap.sourceStart() - 1,
+                end - start,
+                start,
+                end,
+                reason,
+                mirror.name(),
+                gap.id().topic());
+    }
+
+    /** Records the gap, which is a loss even though mirroring halts, and fails the partition. */
+    private void halt(Gap gap, Notice cause) {
+        // The mark differs from that of the entry for continuing.
+        LedgerEntry entry = planner.gapEntry(
+                gap.part(),
+                gap.firstMissing(),
+                gap.sourceStart(),
+                ~gap.sourceStart(),
+                cause.cause() + "; nothing was truncated on the destination");
+        planner.recordGap(gap.part(), gap.current(), entry, cause.cause(), () -> gap.part()
+                .owner()
+                .failed(Failure.permanent(cause)));
+    }
+
+    /** The destination may delete its records, as soon as no cut needs them. */
+    private void pass(Gap gap) {
+        boolean held = gap.part().fetch().heldOffset() < gap.sourceStart()
+                && gap.firstMissing() == gap.at().endOffset()
+                && !Lifecycle.firstAlignment(gap.part().owner().state());
+        if (held) {
+            findEnd(gap, end -> keepLog(gap, end));
+        } else {
+            restart(gap);
+        }
+    }
+
+    /** A start or a restore may truncate what was written since the stop, but not the records that the topic keeps. */
+    private boolean beginsMirroring(Gap gap) {
+        return Lifecycle.firstAlignment(gap.part().owner().state())
+                && !gap.at().isEmpty()
+                && mirror.handedOverOffset(gap.id()) < 0
+                && mirror.cluster().supports(Feature.FAILOVER_OPTIONS);
+    }
+
+    private void findEnd(Gap gap, LongConsumer then) {
+        Consumer<PartitionData> read = gap.ifCurrent(data -> onFirstBatch(gap, data, then));
+        source.probes().read(gap.id(), gap.sourceStart(), BATCH_BYTES, read, gap.ifCurrent(gap.retry()));
+    }
+
+    /** The source has deleted the log's records too, which is reviewed like any other deletion. */
+    private void restart(Gap gap) {
+        if (gap.at().isEmpty()) {
+            restartAt(gap, gap.sourceStart(), Optional.empty());
+            return;
+        }
+        gap.part().owner().note("reading the offsets of the source's groups after a retention gap");
+        Deletion deletion = new Deletion(gap.id(), gap.part().fetch().reviewedOffset(), gap.sourceStart(), -1);
+        mirror.onLoop(
+                deletions.findMistake(deletion),
+                gap.ifCurrent(mistake -> {
+                    gap.part().owner().note(null);
+                    if (mistake.isPresent() && mirror.cluster().supports(Feature.LAST_COPY)) {
+                        findEnd(
+                                gap,
+                                end -> restartAt(gap, end < gap.firstMissing() ? gap.sourceStart() : end, mistake));
+                    } else {
+                        restartAt(gap, gap.sourceStart(), mistake);
+                    }
+                }),
+                gap.ifCurrent(failure ->
+                        gap.retry().accept("the source's deletion cannot be reviewed: " + Texts.reason(failure))));
+    }
+
+    private void restartAt(Gap gap, long offset, Optional<Mistake> mistake) {
+        Removal.Extent missing = new Removal.Extent(gap.firstMissing(), offset);
+        String why = missing.isEmpty()
+                ? ""
+                : report(gap, offset).cause()
+                        + "; the destination log was emptied and restarts at the source log start offset"
+                        + mistake.map(found -> "; " + found.cause()).orElse("");
+        // The start offset is the mark, because the gap may have grown after a crash.
+        LogTruncator.Plan plan = new LogTruncator.Plan(
+                Removal.restartAt(offset, Removal.Reason.SOURCE_START),
+                missing,
+                offset,
+                -1,
+                why,
+                false,
+                mistake.filter(found -> mirror.cluster().supports(Feature.LAST_COPY)));
+        planner.run(gap.part(), gap.current(), plan, () -> {
+            if (!missing.isEmpty()) {
+                mirror.meters().retentionGap(offset - gap.firstMissing());
+            }
+            continueAt(gap, offset);
+        });
+    }
+
+    private Notice report(Gap gap, long endOffset) {
+        LOG.atWarn()
+                .addKeyValue("mirror", mirror.name())
+                .addKeyValue("topic", gap.id().topic())
+                .addKeyValue("partition", gap.id().partition())
+                .addKeyValue("firstMissing", gap.firstMissing())
+                .addKeyValue("sourceStart", gap.sourceStart())
+                .log("Retention gap: mirroring continues at the source log start offset");
+        Notice cause = StatusCode.RETENTION_GAP.of(gap.firstMissing(), endOffset - 1);
+        gap.part().onRetentionGap(cause);
+        gap.part().fetch().onUncopied(gap.firstMissing(), endOffset);
+        return cause;
+    }
+
+    /** The source serves the batch that contains its log start offset whole, so the missing offsets end where that batch begins. */
+    private void onFirstBatch(Gap gap, PartitionData data, LongConsumer then) {
+        ByteBuffer batches = RecordSlices.of(data);
+        Walk walk = BatchWalker.walk(batches, false);
+        if (data.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()) {
+            gap.retry().accept("the source's log start offset has moved");
+            return;
+        }
+        if (batches.hasRemaining() && walk.batches() == 0) {
+            gap.retry().accept("the source's first batch is incomplete or invalid");
+            return;
+        }
+        then.accept(walk.batches() == 0 ? gap.sourceStart() : Math.min(gap.sourceStart(), walk.firstOffset()));
+    }
+
+    private void keepLog(Gap gap, long endOffset) {
+        if (endOffset == gap.firstMissing()) {
+            continueAt(gap, endOffset);
+            return;
+        }
+        mirror.onLoop(
+                mirror.local().openTransactions(gap.id()),
+                gap.ifCurrent(open -> {
+                    boolean fits = open.size() <= endOffset - gap.firstMissing();
+                    if (!fits && beginsMirroring(gap)) {
+                        halt(gap, kept(gap, "the source no longer has them"));
+                    } else if (!fits) {
+                        restart(gap);
+                    } else {
+                        guard.check(
+                                gap.part(),
+                                gap.current(),
+                                () -> announce(gap, endOffset, () -> pad(gap, endOffset, open)),
+                                why -> gap.part().owner().failed(why));
+                    }
+                }),
+                gap.ifCurrent(
+                        failure -> gap.retry().accept("the destination log cannot be read: " + Texts.reason(failure))));
+    }
+
+    /** After a power loss or an unclean election, the gap can begin below the cut. */
+    private void announce(Gap gap, long endOffset, Runnable then) {
+        mirror.onLoop(
+                events.beforePadding(gap.id(), gap.firstMissing(), endOffset),
+                gap.ifCurrent(done -> then.run()),
+                gap.ifCurrent(failure -> gap.retry()
+                        .accept("waiting for the mirror's coordinator after a retention gap: "
+                                + Texts.reason(failure))));
+    }
+
+    private void pad(Gap gap, long endOffset, List<ProducerEntry> open) {
+        String text = report(gap, endOffset).cause();
+        String action = text + "; the destination keeps its earlier records"
+                + (beginsMirroring(gap) ? "" : " for the consistent cut")
+                + (open.isEmpty() ? "" : ", and has aborted the transactions that were open in them");
+        // The mark differs from those of a restart and a halt.
+        long mark = TruncationPlanner.upTo(gap.firstMissing(), endOffset);
+        LedgerEntry entry = planner.gapEntry(gap.part(), gap.firstMissing(), endOffset, mark, action);
+        ByteBuffer padding =
+                GapPadding.of(gap.firstMissing(), endOffset, gap.at().lastBatchEpoch(), open);
+        planner.recordGap(
+                gap.part(),
+                gap.current(),
+                entry,
+                text,
+                () -> truncator.change(
+                        gap.part(),
+                        mirror.local().appendMirrored(gap.id(), gap.firstMissing(), padding),
+                        gap.current(),
+                        gap.ifCurrent(outcome -> {
+                            if (outcome.result() == Result.APPENDED) {
+                                mirror.meters().retentionGap(endOffset - gap.firstMissing());
+                                continueAt(gap, endOffset);
+                            } else {
+                                gap.retry()
+                                        .accept("the destination log cannot be continued after a retention gap: "
+                                                + (outcome.result() == Result.NO_SPACE
+                                                        ? "a disk is full"
+                                                        : "its leader or its end offset has changed"));
+                            }
+                        }),
+                        gap.ifCurrent(failure -> TruncationPlanner.fail(gap.part(), failure))));
+    }
+
+    private void continueAt(Gap gap, long endOffset) {
+        if (endOffset < gap.sourceStart()) {
+            int leaderEpoch =
+                    source.leader(gap.id().topic(), gap.id().partition()).epoch();
+            gap.part().fetch().skip(endOffset, gap.sourceStart(), leaderEpoch);
+        }
+        gap.then().run();
+    }
+}

@@ -1,0 +1,80 @@
+package io.kagami.mirror.copy.align;
+
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.status.StatusCode;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/**
+ * The final check before a log is truncated or moved: the source must still be the same cluster with the same topic, and must not mirror that topic from
+ * this cluster. Used on the mirror's loop only.
+ */
+final class TruncationGuard {
+    private final SourceCluster source;
+
+    TruncationGuard(SourceCluster source) {
+        this.source = source;
+    }
+
+    /** A recreated topic is unrelated to the copy, even if their epochs match. */
+    Failure anotherTopic(PartitionAlignment part) {
+        return Failure.permanent(StatusCode.TOPIC_RECREATED.of(
+                source.topicId(part.id().topic()), part.fetch().sourceKey().topicId()));
+    }
+
+    /** Exactly one of the callbacks runs, on the loop, unless {@code current} has become false. */
+    void check(PartitionAlignment part, BooleanSupplier current, Runnable proceed, Consumer<Failure> refused) {
+        request(
+                part,
+                () -> {
+                    if (current.getAsBoolean()) {
+                        proceed.run();
+                    }
+                },
+                why -> {
+                    if (current.getAsBoolean()) {
+                        refused.accept(why);
+                    }
+                });
+    }
+
+    private void request(PartitionAlignment part, Runnable proceed, Consumer<Failure> refused) {
+        source.sharedMetadata(
+                List.of(part.id().topic()),
+                metadata -> {
+                    ClusterMetadata.Topic topic =
+                            metadata.topics().get(part.id().topic());
+                    if (topic == null || topic.errorCode() != 0) {
+                        refused.accept(postponed("the topic is missing from the source metadata"));
+                    } else if (!source.same(part.fetch().sourceKey())) {
+                        refused.accept(anotherTopic(part));
+                    } else {
+                        unlessLooped(part, proceed, refused);
+                    }
+                },
+                failure -> refused.accept(
+                        postponed("the metadata request to the source failed: " + Texts.reason(failure))));
+    }
+
+    private static Failure postponed(String reason) {
+        return Failure.realign(StatusCode.TRUNCATION_POSTPONED.of(reason));
+    }
+
+    private void unlessLooped(PartitionAlignment part, Runnable proceed, Consumer<Failure> refused) {
+        source.mirrors().paths(metadata -> {
+            Optional<Failure> loop = source.mirrors().loop(part.id().topic());
+            if (!metadata.ok()) {
+                refused.accept(postponed(metadata.failure()));
+            } else if (loop.isPresent()) {
+                refused.accept(loop.get());
+            } else {
+                proceed.run();
+            }
+        });
+    }
+}

@@ -1,0 +1,275 @@
+package io.kagami.mirror.copy.start;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.TopicOrigins;
+import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.KnownCommon;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.operation.RejoinGate;
+import io.kagami.mirror.operation.TopicResults;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.TruncationPreview;
+import io.kagami.mirror.status.TruncationPreview.Identity;
+import io.kagami.mirror.status.TruncationPreview.Range;
+import io.kagami.mirror.sync.acls.AclGate;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Starts mirroring into an existing copy of the source's topic, if no record would be truncated or the command permits it. This is a preview:
+ * alignment determines the actual truncation. Used on the mirror's loop only.
+ */
+public final class ExistingTopicCheck {
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final Previewer previewer;
+    private final AclGate acls;
+    private final RejoinGate rejoin;
+    private final ClusterMetadata.Topic topic;
+    private final LocalTopic destination;
+    private final Set<Permit> permits;
+    private final Consumer<TopicResult> done;
+
+    /** See {@link PartitionLeaders#previewTruncation}. */
+    public interface Previewer {
+        void preview(
+                LocalTopic topic,
+                Set<Permit> permits,
+                List<KnownCommon.Memory> sourceMemory,
+                Consumer<TruncationPreview> then);
+    }
+
+    ExistingTopicCheck(
+            MirrorContext mirror,
+            SourceCluster source,
+            Previewer previewer,
+            AclGate acls,
+            RejoinGate rejoin,
+            ClusterMetadata.Topic topic,
+            LocalTopic destination,
+            Set<Permit> permits,
+            Consumer<TopicResult> done) {
+        this.mirror = mirror;
+        this.source = source;
+        this.previewer = previewer;
+        this.acls = acls;
+        this.rejoin = rejoin;
+        this.topic = topic;
+        this.destination = destination;
+        this.permits = permits;
+        this.done = done;
+    }
+
+    void begin() {
+        if (!hasKnownId() && !mayHaveGainedId()) {
+            refuseId(null);
+            return;
+        }
+        if (topic.partitions().size() < destination.partitions()) {
+            Notice counts = StatusCode.PARTITIONS_REMOVED.of(topic.partitions().size(), destination.partitions());
+            done.accept(TopicResult.of(topic.name(), Errors.INVALID_REQUEST, counts));
+            return;
+        }
+        source.mirrors().positions(List.of(destination.topicId()), response -> {
+            Optional<Failure> loop = source.mirrors().loop(destination.name());
+            if (!response.ok()) {
+                done.accept(new TopicResult(topic.name(), Errors.NETWORK_EXCEPTION.code(), response.failure()));
+            } else if (loop.isPresent()) {
+                done.accept(TopicResult.of(
+                        topic.name(), Errors.INVALID_REQUEST, loop.get().cause()));
+            } else if (permits.contains(Permit.RECOPY) && hasKnownId()) {
+                adopt(TruncationPreview.NOTHING); // a recopy permits truncating everything
+            } else {
+                List<KnownCommon.Memory> memory = IntStream.range(0, destination.partitions())
+                        .mapToObj(partition -> response.memory(destination.topicId(), partition))
+                        .toList();
+                previewer.preview(destination, permits, memory, hasKnownId() ? this::decide : this::identify);
+            }
+        });
+    }
+
+    private boolean hadNoId() {
+        return destination.sourceTopicId() == null
+                || destination.sourceTopicId().equals(Uuid.ZERO_UUID);
+    }
+
+    private boolean hasKnownId() {
+        return topic.topicId().equals(hadNoId() ? destination.topicId() : destination.sourceTopicId())
+                || (topic.topicId().equals(Uuid.ZERO_UUID) && mirror.name().equals(destination.mirror()));
+    }
+
+    /** An upgrade of the source gives its topics IDs. Only the records tell such a topic from a recreated one. */
+    private boolean mayHaveGainedId() {
+        return hadNoId() && mirror.name().equals(destination.mirror());
+    }
+
+    private void identify(TruncationPreview preview) {
+        if (!mirror.cluster().supports(Feature.LAST_COPY)) {
+            refuseId("their records are compared only once all nodes are upgraded");
+        } else if (!preview.problems().isEmpty()) {
+            decide(preview);
+        } else if (preview.identity() == Identity.OTHER) {
+            refuseId("it lacks the last mirrored records");
+        } else if (preview.identity() == Identity.UNKNOWN) {
+            refuseId("no record shows that they are the same topic");
+        } else {
+            decide(permits.contains(Permit.RECOPY) ? TruncationPreview.NOTHING : preview);
+        }
+    }
+
+    /** @param reason null if the IDs alone decide */
+    private void refuseId(String reason) {
+        TopicOrigins origins = new TopicOrigins(mirror.cluster(), source.pinned());
+        // The remedy for a different ID deletes the topic, which another source's applications may be using.
+        Notice cause = origins.isOtherSource(destination.mirror())
+                ? StatusCode.TOPIC_NAME_TAKEN.of().with("origin", origins.describe(destination))
+                : StatusCode.TOPIC_ID_DIFFERS
+                        .of(destination.topicId(), topic.topicId())
+                        .with("reason", reason);
+        done.accept(TopicResult.of(topic.name(), Errors.INCONSISTENT_TOPIC_ID, cause));
+    }
+
+    /** Describes the total, then the first few partitions. */
+    private static String describe(List<Range> all, String what) {
+        long offsets = all.stream().mapToLong(each -> each.end() - each.from()).sum();
+        List<String> each = all.stream()
+                .sorted(Comparator.comparingInt(Range::partition))
+                .map(Range::text)
+                .toList();
+        return offsets + " destination offsets in " + all.size() + (all.size() == 1 ? " partition " : " partitions ")
+                + what + ": " + Texts.some(each);
+    }
+
+    private void decide(TruncationPreview preview) {
+        List<Notice> causes = new ArrayList<>();
+        if (!preview.diverged().isEmpty()) {
+            causes.add(StatusCode.START_WOULD_TRUNCATE.of(describe(preview.diverged(), "may not exist on the source")));
+        }
+        if (!preview.unrelated().isEmpty()) {
+            causes.add(StatusCode.START_UNALIGNED.of(describe(preview.unrelated(), "have no alignment position")));
+        }
+        if (!preview.problems().isEmpty()) {
+            causes.add(StatusCode.START_NOT_COMPARED.of(String.join("; ", preview.problems())));
+        }
+        if (causes.isEmpty()) {
+            adopt(preview);
+        } else {
+            done.accept(TopicResult.of(topic.name(), Errors.INVALID_REQUEST, causes.toArray(Notice[]::new)));
+        }
+    }
+
+    /** What a restore does to the records, or what a start leaves different. */
+    private List<Notice> notices(TruncationPreview preview) {
+        boolean restores = permits.contains(Permit.RESTORE);
+        List<Notice> notices = new ArrayList<>();
+        long offsets = preview.permitted().stream()
+                .mapToLong(each -> each.end() - each.from())
+                .sum();
+        if (restores && offsets > 0) {
+            List<String> ranges = preview.permitted().stream()
+                    .sorted(Comparator.comparingInt(Range::partition))
+                    .map(each -> "[" + each.from() + ", " + each.end() + ") of partition " + each.partition())
+                    .toList();
+            notices.add(StatusCode.RESTORE_TRUNCATES.of(
+                    offsets,
+                    mirror.config().salvage() ? "salvaged and truncated" : "truncated without salvage",
+                    Texts.some(ranges)));
+        }
+        for (TruncationPreview.RecopyReason reason : TruncationPreview.RecopyReason.values()) {
+            String partitions = Texts.some(preview.recopies().stream()
+                    .filter(each -> each.reason() == reason)
+                    .map(TruncationPreview.Recopy::partition)
+                    .sorted()
+                    .map(Object::toString)
+                    .toList());
+            if (!partitions.isEmpty() && reason == TruncationPreview.RecopyReason.HELD) {
+                notices.add(StatusCode.RESTORE_SKIPS_RECOPY.of(partitions));
+            } else if (!partitions.isEmpty() && reason == TruncationPreview.RecopyReason.REPLACED) {
+                notices.add(StatusCode.RESTORE_MISSES_VALUES.of(partitions));
+            } else if (!partitions.isEmpty() && reason == TruncationPreview.RecopyReason.LOST) {
+                notices.add(StatusCode.RESTORE_MISSES_RECORDS.of(partitions));
+            } else if (!partitions.isEmpty()) {
+                notices.add(
+                        restores
+                                ? StatusCode.RESTORE_RECOPIES.of(partitions, reason.text())
+                                : StatusCode.START_KEEPS_GAPS.of(
+                                        partitions, reason.text(), mirror.name(), topic.name()));
+            }
+        }
+        return notices;
+    }
+
+    private void adopt(TruncationPreview preview) {
+        List<Range> permitted = preview.permitted();
+        Consumer<TopicResult> report = result -> done.accept(TopicResults.plus(result, notices(preview)));
+        if (permits.contains(Permit.DRY_RUN)) {
+            String loss = permits.contains(Permit.RECOPY)
+                    ? "all its records would be truncated and copied again"
+                    : permitted.isEmpty() ? "no record would be truncated" : describe(permitted, "would be truncated");
+            report.accept(
+                    new TopicResult(topic.name(), (short) 0, "the existing topic would become read-only; " + loss));
+            return;
+        }
+        mirror.whenDone(
+                rejoin.pass(topic.name()).thenCompose(passed -> recordGaps(preview)),
+                recorded -> acls.afterRound(
+                        List.of(topic.name()),
+                        synced -> TopicLock.startWith(synced, mirror, topic.name(), report, this::store)),
+                failure -> done.accept(TopicResults.failed(topic.name(), failure)));
+    }
+
+    /** This precedes the start, whose truncation removes the evidence. A restore copies these partitions again instead. */
+    private CompletionStage<Void> recordGaps(TruncationPreview preview) {
+        List<MirrorPartition> ids = mirror.partitionsOf(destination);
+        return CompletableFuture.allOf(preview.recopies().stream()
+                .filter(gap -> !permits.contains(Permit.RESTORE) || gap.reason().outlastsRestore())
+                .map(gap -> ids.get(gap.partition())
+                        .ledgerEntry(
+                                mirror.executor().nowMs(),
+                                LedgerEntry.Kind.COPY_SUSPECT,
+                                gap.from(),
+                                gap.end() - 1,
+                                destination.desiredIndex(),
+                                gap.reason() == TruncationPreview.RecopyReason.LOST ? 0 : -1,
+                                (gap.reason().outlastsRestore()
+                                                ? ""
+                                                : "the topic was started without a recopy, although ")
+                                        + gap.reason().text(),
+                                null))
+                .map(entry -> mirror.ledger().addFinding(entry).toCompletableFuture())
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    private void store(Consumer<TopicResult> then) {
+        if (mirror.cluster()
+                .topic(topic.name())
+                .filter(now -> now.desiredIndex() > destination.desiredIndex())
+                .isPresent()) {
+            then.accept(TopicResults.superseded(topic.name()));
+            return;
+        }
+        mirror.onLoop(
+                mirror.cluster().adoptMirrorTopic(mirror.name(), topic.name(), topic.topicId(), permits),
+                adopted -> then.accept(TopicResults.ok(topic.name())),
+                failure -> then.accept(TopicResults.failed(topic.name(), failure)));
+    }
+}

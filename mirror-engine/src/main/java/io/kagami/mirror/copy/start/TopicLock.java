@@ -1,0 +1,44 @@
+package io.kagami.mirror.copy.start;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.operation.TopicResults;
+import io.kagami.mirror.sync.acls.core.AclPlan;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.acl.AclOwners;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Starts a topic whose ACLs could not be synced behind a DENY for everyone. The next successful round removes it. */
+final class TopicLock {
+    private static final String NOTE =
+            "only super users have access until the source's ACLs can be synced; the mirrors describe command shows why they cannot";
+
+    private TopicLock() {}
+
+    /** @param start stores the start, and passes on its result */
+    static void startWith(
+            boolean aclsSynced,
+            MirrorContext mirror,
+            String topic,
+            Consumer<TopicResult> done,
+            Consumer<Consumer<TopicResult>> start) {
+        if (aclsSynced) {
+            start.accept(done);
+            return;
+        }
+        mirror.onLoop(
+                mirror.cluster()
+                        .acls()
+                        .alter(
+                                mirror.name(),
+                                new AclPlan.Change(AclOwners.LOCK, List.of(AclOwners.lockOf(topic)), List.of())),
+                locked -> start.accept(result ->
+                        done.accept(result.errorCode() == 0 ? new TopicResult(topic, (short) 0, NOTE) : result)),
+                failure -> done.accept(new TopicResult(
+                        topic,
+                        TopicResults.failed(topic, failure).errorCode(),
+                        "not started, because the source's ACLs cannot be synced and the topic cannot be locked: "
+                                + Texts.reason(failure))));
+    }
+}

@@ -1,0 +1,505 @@
+package io.kagami.mirror.copy.start;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.copy.start.core.DiscoveredTopics;
+import io.kagami.mirror.core.EpochFence;
+import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.Verdict;
+import io.kagami.mirror.operation.RejoinGate;
+import io.kagami.mirror.operation.TopicResults;
+import io.kagami.mirror.operation.TopicSelection;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceConfigs;
+import io.kagami.mirror.sync.acls.AclGate;
+import io.kagami.mirror.sync.configs.TopicOverrides;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Resolves the names and patterns of a start, and creates each topic or checks the existing one. Used on the mirror's loop only. */
+public final class TopicStarter {
+    /** Enough to amortize the rounds of state writes and fetches. Later metadata waits while a node creates their logs. */
+    private static final int PARTITIONS_AT_ONCE = 2_000;
+
+    /** An existing topic counts as at least this many partitions, because its check sends requests of its own to the source and the leaders. */
+    private static final int EXISTING_TOPIC_WEIGHT = 16;
+
+    private static final int LARGE_START_TOPICS = 128;
+
+    /** The first batch of a large start is small, so that mirroring begins while the configs of the other topics are read. */
+    private static final int TOPICS_FIRST = 16;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final ExistingTopicCheck.Previewer previewer;
+    private final TopicOverrides overrides;
+    private final StartResolver starts;
+    private final AclGate acls;
+    private final RejoinGate rejoin;
+
+    /** @param acls the gate for the topics that this start creates */
+    private record Start(ClusterMetadata metadata, Set<Permit> permits, AclGate acls, Observer observer) {}
+
+    /** Follows the progress of a start. */
+    public interface Observer {
+        default void onOwnCopies(List<String> skipped) {}
+
+        default void onSelected(int topics) {}
+
+        /** The result of a topic that must be left as it is. */
+        default Optional<TopicResult> skip(String topic) {
+            return Optional.empty();
+        }
+
+        default void onTopicDone(TopicResult result) {}
+    }
+
+    public TopicStarter(
+            MirrorContext mirror,
+            SourceCluster source,
+            ExistingTopicCheck.Previewer previewer,
+            SourceConfigs configs,
+            AclGate acls,
+            RejoinGate rejoin) {
+        this.acls = acls;
+        this.rejoin = rejoin;
+        this.mirror = mirror;
+        this.source = source;
+        this.previewer = previewer;
+        this.overrides = new TopicOverrides(mirror, configs);
+        this.starts = new StartResolver(mirror, source);
+    }
+
+    DiscoveredTopics discovered() {
+        return starts.discovered();
+    }
+
+    /** Names the topic configs that could not be applied, newest last. The list is bounded. */
+    public List<Notice> notes() {
+        return overrides.notes();
+    }
+
+    /** The start command. */
+    void start(TopicRequest request, Observer observer, Consumer<List<TopicResult>> done, Consumer<Throwable> failed) {
+        source.topicsFor(
+                request.topics(),
+                metadata -> source.mirrors().refresh(() -> {
+                    List<TopicResult> refused = new ArrayList<>();
+                    List<String> names;
+                    try {
+                        names = new ArrayList<>(resolve(request.topics(), request.exclude(), metadata, refused));
+                    } catch (Refused e) {
+                        failed.accept(e);
+                        return;
+                    }
+                    List<String> copies = ownCopies(names, request.topics());
+                    names.removeAll(Set.copyOf(copies));
+                    observer.onOwnCopies(copies);
+                    observer.onSelected(names.size());
+                    startAll(names, metadata, request.permits(), observer, results -> {
+                        List<TopicResult> all = new ArrayList<>(results);
+                        all.addAll(refused);
+                        done.accept(all);
+                    });
+                }),
+                failed);
+    }
+
+    /** The topics that a pattern skips. A start that selects nothing else is a premature failback, and is left to be refused. */
+    public List<String> ownCopies(Collection<String> selected, List<String> words) {
+        List<String> copies = selected.stream()
+                .filter(name -> source.mirrors().isOwnCopy(name) && !words.contains(name))
+                .sorted()
+                .toList();
+        return copies.size() == selected.size() && !words.isEmpty() ? List.of() : copies;
+    }
+
+    /** As {@link #start}, but no name is taken for a pattern. */
+    public void startNamed(
+            List<String> topics,
+            Set<Permit> permits,
+            Observer observer,
+            Consumer<List<TopicResult>> done,
+            Consumer<Throwable> failed) {
+        if (topics.isEmpty()) {
+            done.accept(List.of());
+            return;
+        }
+        source.metadata(
+                topics,
+                metadata -> {
+                    List<TopicResult> refused = new ArrayList<>();
+                    Set<String> names = new LinkedHashSet<>();
+                    TopicSelector any = TopicSelector.of(List.of(), List.of());
+                    topics.forEach(topic -> startByName(topic, any, metadata, names, refused));
+                    startAll(
+                            List.copyOf(names),
+                            metadata,
+                            permits,
+                            observer,
+                            results -> done.accept(Stream.concat(results.stream(), refused.stream())
+                                    .toList()));
+                },
+                failed);
+    }
+
+    /** The source topics that the words select. Words that select nothing are added to {@code refused}. */
+    public List<String> resolve(
+            List<String> words, List<String> exclude, ClusterMetadata metadata, List<TopicResult> refused) {
+        Set<String> names = new LinkedHashSet<>();
+        TopicSelector taken = TopicSelection.selector(List.of(), exclude);
+        Map<String, Boolean> excluded = new HashMap<>();
+        for (String word : words) {
+            boolean name = !word.equals(TopicSelector.ALL)
+                    && (metadata.topics().containsKey(word) || TopicSelector.plainName(word));
+            if (name) {
+                startByName(word, taken, metadata, names, refused);
+                continue;
+            }
+            TopicSelector pattern = TopicSelection.selector(List.of(word), List.of());
+            boolean any = false;
+            for (ClusterMetadata.Topic topic : metadata.topics().values()) {
+                if (topic.errorCode() == 0
+                        && !topic.internal()
+                        && pattern.matches(topic.name())
+                        && !excluded.computeIfAbsent(topic.name(), each -> taken.excludedBy(each) != null)
+                        && byPattern(topic.name())) {
+                    names.add(topic.name());
+                    any = true;
+                }
+            }
+            if (!any && !word.equals(TopicSelector.ALL)) {
+                refused.add(new TopicResult(
+                        word,
+                        Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
+                        "no source topic matches this pattern. Excluded and stopped topics are "
+                                + "skipped; to start a stopped topic, give its full name"));
+            }
+        }
+        return List.copyOf(names);
+    }
+
+    private void startByName(
+            String name, TopicSelector taken, ClusterMetadata metadata, Set<String> names, List<TopicResult> refused) {
+        String rule = mirror.config().exclude().excludedBy(name);
+        ClusterMetadata.Topic topic = metadata.topics().get(name);
+        if (rule != null) {
+            refused.add(TopicResult.of(name, Errors.INVALID_REQUEST, StatusCode.EXCLUDED_BY_RULE.of(rule)));
+        } else if ((topic == null || topic.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code())
+                && mirror.cluster()
+                        .topic(name)
+                        .filter(local -> mirror.name().equals(local.mirror()))
+                        .isPresent()) {
+            refused.add(TopicResult.of(name, Errors.UNKNOWN_TOPIC_OR_PARTITION, StatusCode.TOPIC_DELETED.of()));
+        } else if (topic == null || topic.errorCode() != 0) {
+            Errors error = topic == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.forCode(topic.errorCode());
+            refused.add(new TopicResult(
+                    name,
+                    error.code(),
+                    "the source returned an error: " + error.message()
+                            + (error == Errors.TOPIC_AUTHORIZATION_FAILED
+                                    ? " Add ACLs that allow the mirror's principal READ and DESCRIBE_CONFIGS on it."
+                                    : "")));
+        } else if (taken.excludedBy(name) == null) {
+            names.add(name);
+        }
+    }
+
+    /** Patterns skip excluded topics, and stopped topics of any mirror, which clients may be writing to. */
+    private boolean byPattern(String topic) {
+        if (mirror.config().exclude().excludedBy(topic) != null
+                || mirror.pushed(topic).isPresent()) {
+            return false;
+        }
+        Optional<LocalTopic> local = mirror.cluster().topic(topic);
+        return local.isEmpty() || !local.get().role().isStopped();
+    }
+
+    /** Starts the topics, a few at a time; {@code done} gets one result each. */
+    public void startAll(
+            List<String> names, ClusterMetadata metadata, Set<Permit> permits, Consumer<List<TopicResult>> done) {
+        startAll(names, metadata, permits, new Observer() {}, done);
+    }
+
+    private void startAll(
+            List<String> names,
+            ClusterMetadata metadata,
+            Set<Permit> permits,
+            Observer observer,
+            Consumer<List<TopicResult>> done) {
+        if (names.isEmpty()) {
+            done.accept(List.of());
+            return;
+        }
+        source.mirrors().paths(reported -> {
+            List<TopicResult> refused = new ArrayList<>();
+            List<String> clear = new ArrayList<>();
+            for (String name : names) {
+                Optional<Failure> loop = source.mirrors().loop(name);
+                if (!reported.ok()) {
+                    refused.add(new TopicResult(
+                            name,
+                            Errors.NETWORK_EXCEPTION.code(),
+                            "the check for a mirroring loop could not be completed: " + reported.failure()));
+                } else if (loop.isPresent()) {
+                    refused.add(TopicResult.of(
+                            name, Errors.INVALID_REQUEST, loop.get().cause()));
+                } else {
+                    clear.add(name);
+                }
+            }
+            syncAcls(
+                    clear,
+                    permits.contains(Permit.DRY_RUN) ? AclGate.NONE : acls,
+                    gate -> startClear(clear, new Start(metadata, permits, gate, observer), results -> {
+                        refused.addAll(results);
+                        done.accept(refused);
+                    }));
+        });
+    }
+
+    /**
+     * One round serves all new topics. An existing topic has its own after its check, because a refused start must leave its ACLs alone. So does
+     * one that is deleted in the meantime, and then created.
+     *
+     * @param then gets a gate that runs no second round for the new topics
+     */
+    private void syncAcls(List<String> names, AclGate gate, Consumer<AclGate> then) {
+        Set<String> absent = names.stream()
+                .filter(name -> mirror.cluster().topic(name).isEmpty())
+                .collect(Collectors.toSet());
+        if (absent.isEmpty()) {
+            then.accept(gate);
+            return;
+        }
+        gate.afterRound(
+                absent,
+                succeeded -> then.accept((topics, synced) -> {
+                    if (absent.containsAll(topics)) {
+                        synced.accept(succeeded);
+                    } else {
+                        gate.afterRound(topics, synced);
+                    }
+                }));
+    }
+
+    private void startClear(List<String> names, Start start, Consumer<List<TopicResult>> done) {
+        if (names.isEmpty()) {
+            done.accept(List.of());
+            return;
+        }
+        if (names.size() > LARGE_START_TOPICS) {
+            List<String> rest = names.subList(TOPICS_FIRST, names.size());
+            startBatch(
+                    names.subList(0, TOPICS_FIRST),
+                    start,
+                    first -> startBatch(
+                            rest,
+                            start,
+                            others -> done.accept(Stream.concat(first.stream(), others.stream())
+                                    .toList())));
+        } else {
+            startBatch(names, start, done);
+        }
+    }
+
+    private void startBatch(List<String> names, Start start, Consumer<List<TopicResult>> done) {
+        overrides.read(names, byTopic -> new Batch(names, start, byTopic, done).more());
+    }
+
+    /** Starts about {@link #PARTITIONS_AT_ONCE} partitions concurrently. */
+    private final class Batch {
+        private final Deque<String> left;
+        private final Start start;
+        private final Map<String, TopicOverrides.Initial> configs;
+        private final Consumer<List<TopicResult>> done;
+        private final List<TopicResult> results = new ArrayList<>();
+        private final int all;
+        private int runningPartitions;
+
+        Batch(
+                List<String> names,
+                Start start,
+                Map<String, TopicOverrides.Initial> configs,
+                Consumer<List<TopicResult>> done) {
+            this.left = new ArrayDeque<>(names);
+            this.all = names.size();
+            this.start = start;
+            this.configs = configs;
+            this.done = done;
+        }
+
+        void more() {
+
+            // Refilled in large steps, so that the records of many topics are published together.
+            if (runningPartitions > PARTITIONS_AT_ONCE / 4) {
+                return;
+            }
+            while (runningPartitions < PARTITIONS_AT_ONCE && !left.isEmpty()) {
+                String name = left.poll();
+                int weight = weight(name);
+                runningPartitions += weight;
+                mirror.executor()
+                        .post(() -> startOne(
+                                start.metadata().topics().get(name),
+                                configs.get(name).overrides(),
+                                start,
+                                result -> finished(result, weight)));
+            }
+        }
+
+        private int weight(String topic) {
+            return Math.max(
+                    mirror.cluster().topic(topic).isPresent() ? EXISTING_TOPIC_WEIGHT : 1,
+                    start.metadata().topics().get(topic).partitions().size());
+        }
+
+        private void finished(TopicResult result, int weight) {
+            String notes = Stream.of(
+                            result.errorMessage(),
+                            configs.get(result.topic()).warning(),
+                            ExcludedTopics.isVendorTopic(mirror.config(), result.topic())
+                                    ? ExcludedTopics.VENDOR_ADVICE.text()
+                                    : null)
+                    .filter(Objects::nonNull)
+                    .collect(Collectors.joining("; "));
+            results.add(
+                    result.errorCode() != 0 || notes.isEmpty()
+                            ? result
+                            : new TopicResult(result.topic(), (short) 0, notes, result.causes()));
+            runningPartitions -= weight;
+            start.observer().onTopicDone(results.get(results.size() - 1));
+            if (results.size() == all) {
+                done.accept(results);
+            } else {
+                more();
+            }
+        }
+    }
+
+    private void startOne(
+            ClusterMetadata.Topic topic, Map<String, String> configs, Start start, Consumer<TopicResult> done) {
+        Optional<TopicResult> skipped = start.observer().skip(topic.name());
+        if (skipped.isPresent()) {
+            done.accept(skipped.get());
+            return;
+        }
+        Set<Permit> permits = start.permits();
+        Optional<LocalTopic> local = mirror.cluster().topic(topic.name());
+        if (local.isEmpty()) {
+            starts.resolve(topic, configs, done, (all, then) -> create(topic, all, start, then));
+            return;
+        }
+        LocalTopic destination = local.get();
+        Verdict verdict = mirror.decide(destination, Command.START);
+        if (verdict.isRefused()) {
+            done.accept(TopicResults.refused(topic.name(), verdict.cause()));
+            return;
+        }
+        if (verdict.isUnchanged()) {
+            done.accept(
+                    permits.contains(Permit.RECOPY)
+                            ? TopicResults.invalidState(
+                                    topic.name(), StatusCode.ALREADY_MIRRORED.of(mirror.name(), topic.name()))
+                            : new TopicResult(
+                                    topic.name(),
+                                    (short) 0,
+                                    permits.contains(Permit.DRY_RUN) ? "the topic is already mirrored" : null));
+            return;
+        }
+        Optional<Notice> push = mirror.cluster().operations().of(mirror.name()).stream()
+                .filter(operation -> operation.startsPushOf(topic.name()))
+                .map(operation -> StatusCode.PUSH_STARTING.of(operation.status().id()))
+                .findFirst();
+        if (push.isPresent()) {
+            done.accept(TopicResults.refused(topic.name(), push.get()));
+            return;
+        }
+        // A repeated command can race with its first operation, which a new coordinator has resumed.
+        Consumer<TopicResult> checked = result -> done.accept(
+                result.errorCode() != 0 && startedMeanwhile(topic, permits) ? TopicResults.ok(topic.name()) : result);
+        new ExistingTopicCheck(mirror, source, previewer, acls, rejoin, topic, destination, permits, checked).begin();
+    }
+
+    private void create(
+            ClusterMetadata.Topic topic, Map<String, String> configs, Start start, Consumer<TopicResult> done) {
+        Map<Integer, Integer> epochs = new HashMap<>();
+        for (PartitionInfo info : topic.partitions()) {
+            Notice refusal = EpochFence.refusal(info.leaderEpoch());
+            if (refusal != null) {
+                done.accept(TopicResult.of(topic.name(), Errors.INVALID_REQUEST, refusal));
+                return;
+            }
+            epochs.put(info.partition(), EpochFence.initial(info.leaderEpoch()));
+        }
+        Optional<Refused> problem = mirror.cluster().creationProblem(topic.name(), epochs.size());
+        if (problem.isPresent() && !startedMeanwhile(topic, Set.of())) {
+            done.accept(TopicResults.failed(topic.name(), problem.get()));
+            return;
+        }
+        if (start.permits().contains(Permit.DRY_RUN)) {
+            done.accept(new TopicResult(
+                    topic.name(),
+                    (short) 0,
+                    "would be created with " + epochs.size() + (epochs.size() == 1 ? " partition" : " partitions")
+                            + (configs.isEmpty() ? "" : " and the configs " + configs)));
+            return;
+        }
+        start.acls()
+                .afterRound(
+                        List.of(topic.name()),
+                        synced -> TopicLock.startWith(
+                                synced, mirror, topic.name(), done, then -> store(topic, epochs, configs, then)));
+    }
+
+    private void store(
+            ClusterMetadata.Topic topic,
+            Map<Integer, Integer> epochs,
+            Map<String, String> configs,
+            Consumer<TopicResult> done) {
+        mirror.onLoop(
+                mirror.cluster().createMirrorTopic(mirror.name(), topic.name(), topic.topicId(), epochs, configs),
+                created -> done.accept(TopicResults.ok(topic.name())),
+                failure -> done.accept(
+                        startedMeanwhile(topic, Set.of())
+                                ? TopicResults.ok(topic.name())
+                                : TopicResults.failed(topic.name(), failure)));
+    }
+
+    /** Discovery and a start command may race to create a topic; both then succeed. */
+    private boolean startedMeanwhile(ClusterMetadata.Topic topic, Set<Permit> permits) {
+        return mirror.cluster()
+                .topic(topic.name())
+                .filter(destination -> mirror.name().equals(destination.mirror())
+                        && destination.role().isFetched())
+                .filter(destination -> destination.sourceTopicId().equals(topic.topicId()))
+                .filter(destination -> permits.stream()
+                        .allMatch(permit -> permit == Permit.RESTORE
+                                ? destination.role().isRestoring()
+                                : destination.role().permits(permit)))
+                .isPresent();
+    }
+}

@@ -1,0 +1,84 @@
+package io.kagami.mirror.copy.start;
+
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Topics that are selected but not fully mirrored. Each is logged once, and shown by describe until it is resolved. Used on the mirror's loop only. */
+final class UnmirroredTopics {
+    private static final Logger LOG = LoggerFactory.getLogger(UnmirroredTopics.class);
+    private static final int NAMED_MAX = 10;
+    private static final Notice OCCUPIED = StatusCode.TOPIC_NAME_TAKEN.of();
+
+    private final String mirror;
+    private final SortedSet<String> occupied = new TreeSet<>();
+    private final SortedMap<String, Notice> failed = new TreeMap<>();
+
+    UnmirroredTopics(String mirror) {
+        this.mirror = mirror;
+    }
+
+    /** Sets the topics whose names belong to destination topics outside this mirror. */
+    void occupied(SortedSet<String> now) {
+        for (String topic : now) {
+            if (!occupied.contains(topic)) {
+                warn(topic, OCCUPIED);
+            }
+        }
+        occupied.clear();
+        occupied.addAll(now);
+    }
+
+    /** The topic could not be created or grown. The next refresh retries. */
+    void failed(String topic, Notice why) {
+        if (!why.equals(failed.put(topic, why))) {
+            warn(topic, why);
+        }
+    }
+
+    void succeeded(String topic) {
+        failed.remove(topic);
+    }
+
+    /** Forgets the failures of all other topics. */
+    void due(Collection<String> topics) {
+        failed.keySet().retainAll(topics);
+    }
+
+    private void warn(String topic, Notice why) {
+        LOG.atWarn()
+                .addKeyValue("mirror", mirror)
+                .addKeyValue("topic", topic)
+                .addKeyValue("reason", why.text())
+                .log("A source topic is not mirrored, or only partially");
+    }
+
+    /** The reason for each topic. */
+    SortedMap<String, Notice> reasons() {
+        SortedMap<String, Notice> reasons = new TreeMap<>(failed);
+        occupied.forEach(topic -> reasons.put(topic, OCCUPIED));
+        return reasons;
+    }
+
+    /** For describe. The list is bounded. */
+    List<Notice> notes() {
+        List<Notice> notes = new ArrayList<>();
+        if (!occupied.isEmpty()) {
+            notes.add(StatusCode.TOPIC_NAMES_TAKEN.of(Printable.list(occupied, topic -> topic, NAMED_MAX)));
+        }
+        if (!failed.isEmpty()) {
+            notes.add(StatusCode.TOPICS_NOT_MIRRORED.of(Printable.list(
+                    failed.keySet(), topic -> topic + " (" + failed.get(topic).text() + ")", NAMED_MAX)));
+        }
+        return notes;
+    }
+}

@@ -1,0 +1,2 @@
+/** Starts topics, by a command or by discovery. */
+package io.kagami.mirror.copy.start;

@@ -1,5 +1,0 @@
-/**
- * The decisions of the ACL sync. {@link io.kagami.mirror.core.acl.AclPlan} computes what a round changes, and
- * {@link io.kagami.mirror.core.acl.AccessComparison} finds what the destination then allows although the source denies it.
- */
-package io.kagami.mirror.core.acl;

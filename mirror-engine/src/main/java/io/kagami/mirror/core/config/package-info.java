@@ -1,2 +1,0 @@
-/** Decides which topic configs are synced or pushed, and what they mean for retention. */
-package io.kagami.mirror.core.config;

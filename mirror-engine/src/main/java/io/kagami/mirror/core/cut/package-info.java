@@ -1,2 +1,0 @@
-/** The values of a consistent cut that the coordinator and the partition leaders share, and the scans of one log. */
-package io.kagami.mirror.core.cut;

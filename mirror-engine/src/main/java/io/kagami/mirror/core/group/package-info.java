@@ -1,2 +1,0 @@
-/** Decides which group offsets are synced, and how they differ from the source's. */
-package io.kagami.mirror.core.group;

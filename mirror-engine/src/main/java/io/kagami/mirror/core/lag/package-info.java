@@ -1,2 +1,0 @@
-/** Measures how far a mirror partition is behind, in records and in time. */
-package io.kagami.mirror.core.lag;

@@ -1,2 +1,0 @@
-/** The stored state, progress and cost of a push. */
-package io.kagami.mirror.core.push;

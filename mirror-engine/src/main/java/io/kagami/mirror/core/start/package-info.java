@@ -1,2 +1,0 @@
-/** Decides which topics a mirror starts, and at which offsets. */
-package io.kagami.mirror.core.start;

@@ -1,2 +1,0 @@
-/** Compares the batches of a replica with those of the source. */
-package io.kagami.mirror.core.verify;

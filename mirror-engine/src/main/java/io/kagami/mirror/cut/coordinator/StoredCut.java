@@ -1,0 +1,410 @@
+package io.kagami.mirror.cut.coordinator;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.cut.coordinator.CutRows.Header;
+import io.kagami.mirror.cut.coordinator.CutRows.TopicCut;
+import io.kagami.mirror.cut.coordinator.core.Bookmark;
+import io.kagami.mirror.cut.coordinator.core.NeededInput;
+import io.kagami.mirror.cut.coordinator.core.ProvenCut;
+import io.kagami.mirror.cut.core.GroupOffsets;
+import io.kagami.mirror.cut.core.PartitionCut;
+import io.kagami.mirror.cut.core.TopicStanding;
+import io.kagami.mirror.cut.core.TopicStanding.Place;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.ports.FailoverStore;
+import io.kagami.mirror.ports.FailoverStore.Table;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.LongNames;
+import io.kagami.protocol.status.StatusCode;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.ToLongBiFunction;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The mirror's durable cut. Each change is one atomic write of the rows that differ. Reads and writes run one at a time, and a failed write is followed
+ * by a load, so the getters never show anything that a successor would not find. Used on the mirror's loop only.
+ */
+final class StoredCut {
+    private static final Logger LOG = LoggerFactory.getLogger(StoredCut.class);
+    /** A write can also have the names of all earlier rows. */
+    private static final int BYTES_MAX = FailoverStore.WRITE_BYTES_MAX / 2;
+    /** How often the time of a cut is stored while nothing else changes. */
+    private static final long IDLE_MS = 10_000;
+
+    /** The lag of plain offsets is rounded up, so that its jitter causes no write. */
+    private static final long LAG_STEP_MS = 200;
+
+    private final MirrorContext mirror;
+    private final Flow flow;
+    private final Flow.Gate turns;
+    /** Without the header. */
+    private final Map<String, ByteBuffer> rows = new TreeMap<>();
+
+    private final NeededInput input = new NeededInput();
+
+    private boolean loaded;
+    private boolean anyStored;
+    private Header header;
+    private Map<String, TopicCut> topics = Map.of();
+    private Map<String, TopicStanding> standings = Map.of();
+    private CutScope scope = CutRows.scope(null);
+    private Set<Long> producers = Set.of();
+    private long checksum;
+    private long bytes;
+    /** On the monotonic clock. It can be later than the header's time. */
+    private long atMs;
+
+    StoredCut(MirrorContext mirror) {
+        this.mirror = mirror;
+        this.flow = new Flow(mirror.executor());
+        this.turns = new Flow.Gate(flow, 1);
+    }
+
+    private <T> CompletableFuture<T> inTurn(Supplier<CompletableFuture<T>> work) {
+        return turns.run(() -> load().thenCompose(done -> work.get()));
+    }
+
+    /** Completes when the getters show the outcome of all earlier writes. */
+    CompletableFuture<Void> settle() {
+        return inTurn(() -> CompletableFuture.completedFuture(null));
+    }
+
+    private CompletableFuture<Void> load() {
+        return loaded
+                ? CompletableFuture.completedFuture(null)
+                : flow.on(mirror.failovers().load(mirror.name(), Table.CUT)).thenAccept(this::onLoaded);
+    }
+
+    private void onLoaded(Map<String, ByteBuffer> stored) {
+        List.copyOf(rows.keySet()).forEach(name -> put(name, null));
+        stored.forEach(this::put);
+        anyStored = !stored.isEmpty();
+        header = stored.containsKey(CutRows.HEADER) ? CutRows.header(stored.get(CutRows.HEADER)) : null;
+        if (anyStored && (header == null || header.checksum() != checksum)) {
+            LOG.atWarn().addKeyValue("mirror", mirror.name()).log("The stored cut is incomplete and is not used");
+            header = null;
+        }
+        decode();
+        atMs = header == null
+                ? 0
+                : mirror.executor().elapsedMs() - Math.abs(mirror.executor().nowMs() - header.atMs());
+        input.onStored(header == null ? List.of() : groups(), true, atMs);
+        loaded = true;
+    }
+
+    private void decode() {
+        Map<String, ByteBuffer> valid = header == null ? Map.of() : rows;
+        topics = CutRows.topics(valid);
+        standings = CutRows.standings(valid);
+        scope = CutRows.scope(valid.get(CutRows.SCOPE));
+        producers = CutRows.producers(valid.get(CutRows.PRODUCERS));
+    }
+
+    private void put(String name, ByteBuffer value) {
+        if (!name.equals(CutRows.HEADER)) {
+            checksum += checksum(name, value) - checksum(name, rows.get(name));
+            bytes += bytes(name, value) - bytes(name, rows.get(name));
+            rows.compute(name, (any, earlier) -> value);
+        }
+    }
+
+    private static long checksum(String name, ByteBuffer value) {
+        return value == null ? 0 : CutRows.checksum(name, value);
+    }
+
+    private static long bytes(String name, ByteBuffer value) {
+        return value == null ? 0 : LongNames.bytes(name) + value.remaining();
+    }
+
+    boolean isLoaded() {
+        return loaded;
+    }
+
+    /** Whether there is nothing to delete. */
+    boolean isEmpty() {
+        return loaded && !anyStored;
+    }
+
+    /** Empty if there is no cut. */
+    Optional<Header> header() {
+        return Optional.ofNullable(header);
+    }
+
+    /** By name, those that are neither new nor outside. */
+    Map<String, TopicCut> topics() {
+        return topics;
+    }
+
+    /** Empty if the partition's topic is outside the cut. */
+    Optional<PartitionCut> partition(MirrorPartition id) {
+        TopicCut topic = topics.get(id.topic());
+        if (topic == null) {
+            return mirror.cluster()
+                    .topic(id.topic())
+                    .filter(local -> local.topicId().equals(id.topicId()) && isNew(local))
+                    .map(local -> PartitionCut.EMPTY);
+        }
+        return topic.topicId().equals(id.topicId()) ? Optional.of(topic.partition(id.partition())) : Optional.empty();
+    }
+
+    /** Whether the cut lacks the topic, and no kept commit has written or consumed it. */
+    boolean isNew(LocalTopic topic) {
+        return !topics.containsKey(topic.name())
+                && !standings.containsKey(topic.name())
+                && scope.newTopics().contains(topic);
+    }
+
+    /** False for a cut from before format version 9. */
+    boolean hasStandings() {
+        return rows.containsKey(CutRows.SCOPE);
+    }
+
+    TopicStanding standing(LocalTopic topic) {
+        TopicCut cut = topics.get(topic.name());
+        boolean inside = cut != null && cut.topicId().equals(topic.topicId());
+        if (inside && cut.partitions().size() >= topic.partitions()) {
+            return standings.getOrDefault(topic.name(), TopicStanding.PLAIN);
+        }
+        return new TopicStanding(inside || isNew(topic) ? Place.BEHIND : Place.OUTSIDE, isTransactional(topic.name()));
+    }
+
+    /** Whether a transaction was seen to write or consume the topic. A cut from before format version 9 does not say. */
+    boolean isTransactional(String topic) {
+        return standings.getOrDefault(topic, TopicStanding.PLAIN).transactional();
+    }
+
+    /** See {@link CutScope#missed}. */
+    List<String> missedTopics() {
+        return scope.missed();
+    }
+
+    /** See {@link CutScope#undiscovered}. */
+    List<String> undiscoveredTopics() {
+        return scope.undiscovered();
+    }
+
+    /** The producers whose commits have all had offsets, as far as that is known. */
+    Set<Long> producersWithOffsets() {
+        return producers;
+    }
+
+    /** Empty without a cut, and before format version 9. */
+    Optional<Bookmark> bookmark() {
+        return header().map(any -> rows.get(CutRows.BOOKMARK)).map(CutRows::bookmark);
+    }
+
+    List<GroupOffsets> groups() {
+        return CutRows.groups(rows);
+    }
+
+    /** See {@link NeededInput}. The offsets have moved within this time before the cut. */
+    Map<PartitionName, Long> neededInput(long withinMs) {
+        return input.lowest(atMs - Math.min(withinMs, Long.MAX_VALUE / 2));
+    }
+
+    /** See {@link NeededInput#additions}. */
+    long inputAdditions() {
+        return input.additions();
+    }
+
+    /** Requires a cut. */
+    long ageMs() {
+        return mirror.executor().elapsedMs() - atMs;
+    }
+
+    /**
+     * Completes with whether the cut is stored. One without any topic is not.
+     *
+     * @param whole whether it has all offsets, rather than the changes to the stored cut
+     * @param allowed is asked just before the write
+     */
+    CompletableFuture<Boolean> replace(
+            ProvenCut cut, CutScope of, String groupFilter, boolean whole, BooleanSupplier allowed) {
+        return inTurn(() -> {
+            if (!allowed.getAsBoolean() || (header == null && !whole)) {
+                return CompletableFuture.completedFuture(false);
+            }
+            Map<String, ByteBuffer> changes = whole ? deletions() : new TreeMap<>();
+            boolean hasStandings = mirror.cluster().supports(Feature.CUT_STANDINGS);
+            Map<String, TopicStanding> places = new HashMap<>(cut.standings());
+            Map<String, TopicCut> next = new LinkedHashMap<>();
+            for (CutScope.Topic topic : of.topics()) {
+                TopicStanding standing = places.getOrDefault(topic.name(), TopicStanding.PLAIN);
+                // An earlier release would take the topic for current, but it reports one that the cut lacks.
+                boolean unsaid = !hasStandings && standing.place() == Place.BEHIND;
+                if (unsaid && standing.transactional()) {
+                    return CompletableFuture.completedFuture(false);
+                } else if (unsaid || standing.place() == Place.OUTSIDE) {
+                    places.put(topic.name(), new TopicStanding(Place.OUTSIDE, standing.transactional()));
+                } else {
+                    next.put(
+                            topic.name(),
+                            new TopicCut(
+                                    topic.topicId(),
+                                    topic.forwardingIndex(),
+                                    cut.topics().get(topic.name())));
+                }
+            }
+            if (next.isEmpty()) {
+                return CompletableFuture.completedFuture(false);
+            }
+            compare(whole ? Map.of() : topics, next, CutRows::topicRow, CutRows::bytes, changes);
+            cut.offsets().forEach(group -> changes.put(CutRows.groupRow(group), CutRows.bytes(group)));
+            if (hasStandings) {
+                compare(whole ? Map.of() : standings, places, CutRows::standingRow, CutRows::bytes, changes);
+                if (whole || !of.equals(scope)) {
+                    changes.put(CutRows.SCOPE, CutRows.bytes(of));
+                }
+                if (whole || !cut.producersWithOffsets().equals(producers)) {
+                    changes.put(CutRows.PRODUCERS, CutRows.bytes(cut.producersWithOffsets()));
+                }
+            }
+            if (cut.bookmark() != null && mirror.cluster().supports(Feature.CUT_BOOKMARK)) {
+                changes.put(CutRows.BOOKMARK, CutRows.bytes(cut.bookmark()));
+            }
+            changes.entrySet().removeIf(change -> Objects.equals(change.getValue(), rows.get(change.getKey())));
+            if (bytes + growth(changes, StoredCut::bytes) > BYTES_MAX) {
+                throw new Halt(StatusCode.CUT_TOO_LARGE.of());
+            }
+            long wallMs = mirror.executor().nowMs() - (mirror.executor().elapsedMs() - cut.atMs());
+            Header stamped = new Header(
+                    wallMs,
+                    cut.counted(),
+                    groupFilter,
+                    checksum + growth(changes, StoredCut::checksum),
+                    false,
+                    "",
+                    "",
+                    (cut.plainLagMs() + LAG_STEP_MS - 1) / LAG_STEP_MS * LAG_STEP_MS);
+            boolean idle = !whole
+                    && changes.keySet().stream().allMatch(CutRows.BOOKMARK::equals)
+                    && cut.plainLagMs() <= header.plainLagMs()
+                    && header.counted() == cut.counted()
+                    && Math.abs(wallMs - header.atMs()) < IDLE_MS;
+            return (idle ? CompletableFuture.completedFuture(null) : write(stamped, changes)).thenApply(done -> {
+                topics = next;
+                standings = hasStandings ? places : Map.of();
+                scope = hasStandings ? of : CutRows.scope(null);
+                producers = hasStandings ? cut.producersWithOffsets() : Set.of();
+                atMs = cut.atMs();
+                input.onStored(cut.offsets(), whole, atMs);
+                return true;
+            });
+        });
+    }
+
+    /** Adds the rows of the topics that differ. */
+    private static <T> void compare(
+            Map<String, T> before,
+            Map<String, T> after,
+            UnaryOperator<String> row,
+            Function<T, ByteBuffer> encoder,
+            Map<String, ByteBuffer> changes) {
+        before.keySet().stream()
+                .filter(topic -> !after.containsKey(topic))
+                .forEach(topic -> changes.put(row.apply(topic), null));
+        after.forEach((topic, value) -> {
+            if (!value.equals(before.get(topic))) {
+                changes.put(row.apply(topic), encoder.apply(value));
+            }
+        });
+    }
+
+    private long growth(Map<String, ByteBuffer> changes, ToLongBiFunction<String, ByteBuffer> measure) {
+        return changes.entrySet().stream()
+                .mapToLong(change -> measure.applyAsLong(change.getKey(), change.getValue())
+                        - measure.applyAsLong(change.getKey(), rows.get(change.getKey())))
+                .sum();
+    }
+
+    private Map<String, ByteBuffer> deletions() {
+        Map<String, ByteBuffer> changes = new TreeMap<>();
+        rows.keySet().forEach(name -> changes.put(name, null));
+        return changes;
+    }
+
+    /** Completes with whether no cut is stored any more. See {@link #replace}. */
+    CompletableFuture<Boolean> delete(BooleanSupplier allowed) {
+        return inTurn(() -> !anyStored || !allowed.getAsBoolean()
+                ? CompletableFuture.completedFuture(!anyStored)
+                : write(null, deletions()).thenApply(done -> {
+                    decode();
+                    return true;
+                }));
+    }
+
+    /** Completes with whether the topic is outside the cut. A cut that cannot say so, or has no other topic, is deleted. See {@link #replace}. */
+    CompletableFuture<Boolean> remove(String topic, BooleanSupplier allowed) {
+        return inTurn(() -> {
+            if (header == null || !allowed.getAsBoolean()) {
+                return CompletableFuture.completedFuture(header == null);
+            }
+            boolean stays = hasStandings() && !topics.keySet().equals(Set.of(topic));
+            Map<String, ByteBuffer> changes = stays ? removal(topic) : deletions();
+            Header next = stays ? header.withChecksum(checksum + growth(changes, StoredCut::checksum)) : null;
+            return write(next, changes).thenApply(done -> {
+                decode();
+                return true;
+            });
+        });
+    }
+
+    private Map<String, ByteBuffer> removal(String topic) {
+        Map<String, ByteBuffer> changes = new TreeMap<>();
+        changes.put(CutRows.topicRow(topic), null);
+        changes.put(
+                CutRows.standingRow(topic), CutRows.bytes(new TopicStanding(Place.OUTSIDE, isTransactional(topic))));
+        groups().stream()
+                .filter(group -> group.topic().equals(topic))
+                .forEach(group -> changes.put(CutRows.groupRow(group), null));
+        if (isTransactional(topic)) {
+            // A failover of the others must name it even if it stays stopped.
+            List<String> missed = Stream.concat(scope.missed().stream(), Stream.of(topic))
+                    .distinct()
+                    .toList();
+            changes.put(
+                    CutRows.SCOPE,
+                    CutRows.bytes(new CutScope(scope.topics(), scope.newTopics(), missed, scope.undiscovered())));
+        }
+        return changes;
+    }
+
+    /** It does nothing without a cut. */
+    CompletableFuture<Void> update(UnaryOperator<Header> change) {
+        return inTurn(() -> header == null || change.apply(header).equals(header)
+                ? CompletableFuture.completedFuture(null)
+                : write(change.apply(header), new TreeMap<>()));
+    }
+
+    private CompletableFuture<Void> write(Header next, Map<String, ByteBuffer> changes) {
+        changes.put(CutRows.HEADER, next == null ? null : CutRows.bytes(next));
+        return flow.on(mirror.failovers().write(mirror.name(), Table.CUT, changes))
+                .whenComplete((done, failure) -> {
+                    loaded = failure == null;
+                    if (loaded) {
+                        changes.forEach(this::put);
+                        header = next;
+                        anyStored = next != null;
+                    }
+                });
+    }
+}

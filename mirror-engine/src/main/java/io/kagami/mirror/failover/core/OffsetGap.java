@@ -1,0 +1,48 @@
+package io.kagami.mirror.failover.core;
+
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+
+/**
+ * The offsets that a failover skips in one partition, so that no offset that a consumer has stored on the source is used again.
+ *
+ * @param knownEnd the highest end offset of the source or the copy that was known when the failover was admitted
+ * @param size counts from that offset, or from the mirrored end if that is higher
+ */
+public record OffsetGap(long knownEnd, long size, boolean estimated) {
+    /** In a request, it asks for an estimate. */
+    public static final long AUTO = 0;
+
+    public static final long SIZE_MAX = MirrorTopicsRequest.OFFSET_GAP_MAX;
+
+    /** Covers a partition that was idle or slow until the source fell silent. */
+    private static final long ESTIMATE_MIN = 10_000;
+
+    private static final double RATE_FACTOR = 4;
+
+    /** Is added to the silence, for the records that arrive while the failover runs. */
+    private static final long MARGIN_MS = 30_000;
+
+    /**
+     * @param peakRate in offsets per second
+     * @param silentMs since the source's end offset was last measured
+     */
+    public static OffsetGap estimate(long knownEnd, double peakRate, long silentMs) {
+        double offsets = RATE_FACTOR * peakRate * (Math.max(0, silentMs) + MARGIN_MS) / 1000;
+        return new OffsetGap(knownEnd, Math.max(ESTIMATE_MIN, Math.round(offsets)), true);
+    }
+
+    /** The addition alone never makes the gap too large. */
+    public OffsetGap widenedBy(long offsets) {
+        return isTooLarge() ? this : new OffsetGap(knownEnd, size + Math.min(offsets, SIZE_MAX - size), estimated);
+    }
+
+    /** Also leaves room for the records that follow the gap. */
+    public boolean isTooLarge() {
+        return size > SIZE_MAX || knownEnd > Long.MAX_VALUE - 2 * SIZE_MAX;
+    }
+
+    /** The lowest offset that a new record may get. */
+    public long endOffset(long mirroredEnd) {
+        return Math.max(knownEnd, mirroredEnd) + size;
+    }
+}

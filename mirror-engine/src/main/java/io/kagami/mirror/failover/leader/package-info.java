@@ -1,0 +1,2 @@
+/** Runs the stop of each partition on its leader. */
+package io.kagami.mirror.failover.leader;

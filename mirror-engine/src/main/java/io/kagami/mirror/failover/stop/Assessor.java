@@ -1,0 +1,328 @@
+package io.kagami.mirror.failover.stop;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.copy.lag.LagMemory;
+import io.kagami.mirror.copy.start.LeftOutRanges;
+import io.kagami.mirror.copy.start.core.StartOffsets;
+import io.kagami.mirror.cut.coordinator.ConsistentCuts;
+import io.kagami.mirror.cut.coordinator.CutReview;
+import io.kagami.mirror.cut.core.CutPlan;
+import io.kagami.mirror.failover.core.FailoverChoice;
+import io.kagami.mirror.failover.stop.core.StopRules;
+import io.kagami.mirror.operation.TopicResults;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.sync.Syncs;
+import io.kagami.mirror.sync.covered.CoveredOffsets;
+import io.kagami.protocol.status.Consequence;
+import io.kagami.protocol.status.CutStatus;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Judges a failover for the check, the dry run, the failover itself and its receipt, so that they cannot disagree. It does not need the source. Used
+ * on the mirror's loop only.
+ */
+public final class Assessor {
+    private static final long WARNING_MS = 2_000;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final Syncs syncs;
+    private final LagMemory lags;
+    private final ConsistentCuts cuts;
+    private final OffsetGaps gaps;
+
+    /**
+     * An assessment, with what the failover would only find out later.
+     *
+     * @param stalls by admitted topic, why its stop would not finish
+     */
+    public record Forecast(Assessment assessment, Map<String, Notice> stalls, CoveredOffsets.Preview offsets) {
+        public List<Notice> warnings() {
+            return Stream.concat(assessment.warnings().stream(), offsets.warnings().stream())
+                    .toList();
+        }
+    }
+
+    public Assessor(
+            MirrorContext mirror,
+            SourceCluster source,
+            PartitionLeaders leaders,
+            Syncs syncs,
+            LagMemory lags,
+            ConsistentCuts cuts) {
+        this.mirror = mirror;
+        this.source = source;
+        this.syncs = syncs;
+        this.lags = lags;
+        this.cuts = cuts;
+        this.gaps = new OffsetGaps(mirror, leaders, lags);
+    }
+
+    public ConsistentCuts cuts() {
+        return cuts;
+    }
+
+    public OffsetGaps gaps() {
+        return gaps;
+    }
+
+    /**
+     * Assesses a stop of mirrored topics. Its cut and its offset gaps stay valid until the stage of {@code then} has completed.
+     *
+     * @param statuses may be empty for a forced failover
+     */
+    <T> CompletableFuture<T> assess(
+            List<LocalTopic> topics,
+            StatusSnapshot statuses,
+            FailoverOptions options,
+            Function<Assessment, CompletionStage<T>> then) {
+        Map<String, Notice> refusals = new TreeMap<>();
+        if (!options.drains() && !options.isForced()) {
+            topics.forEach(topic -> StopRules.forceReason(topic, statuses.of(topic.name()), mirror::handedOverOffset)
+                    .map(reason -> reason.is(StatusCode.STOP_OF_COPY_BACK)
+                            ? notInPoint(topic, statuses).orElse(reason)
+                            : reason)
+                    .ifPresent(reason -> refusals.put(topic.name(), reason)));
+        }
+        Function<Assessment, CompletionStage<T>> withGaps =
+                found -> options.hasOffsetGap() && !found.admitted().isEmpty()
+                        ? gaps.review(found.names(), options.offsetGap(), review -> then.apply(found.with(review)))
+                        : then.apply(found);
+        Assessment first =
+                options.isConsistent() ? withUnaligned(topics, refusals, statuses) : Assessment.of(topics, refusals);
+        if (options.drains() || first.admitted().isEmpty()) {
+            return withGaps.apply(first).toCompletableFuture();
+        } else if (options.isConsistent()) {
+            return cuts.review(
+                    first.admitted(),
+                    options.isForced(),
+                    review -> withGaps.apply(atCut(first, review, statuses, options)));
+        }
+        return spends(topics, options)
+                .thenCompose(spent -> withGaps.apply(
+                        spent.map(cost -> options.isForced() ? first.warn(List.of(cost)) : first.refuse(cost))
+                                .orElse(first)));
+    }
+
+    /** A forced failover gets only a warning, for which it must not wait for a leader that hangs. */
+    private CompletableFuture<Optional<Notice>> spends(List<LocalTopic> topics, FailoverOptions options) {
+        CompletableFuture<Optional<Notice>> cost = cuts.spends(topics);
+        if (options.isForced() && !cost.isDone()) {
+            mirror.executor().after(WARNING_MS, () -> cost.complete(Optional.empty()));
+        }
+        return cost;
+    }
+
+    /** A topic that is being aligned would keep all others from their cut. The review shows whether its log still has all that the cut includes. */
+    private static Assessment withUnaligned(
+            List<LocalTopic> topics, Map<String, Notice> refusals, StatusSnapshot statuses) {
+        List<String> unaligned = refusals.keySet().stream()
+                .filter(name -> refusals.get(name).is(StatusCode.STOP_OF_UNALIGNED)
+                        && StopRules.hasOnlyMirroredRecords(statuses.of(name)))
+                .toList();
+        Map<String, Notice> others = new TreeMap<>(refusals);
+        unaligned.forEach(others::remove);
+        return Assessment.of(topics, others).warn(TopicResults.naming(StatusCode.STOP_INCLUDES_UNALIGNED, unaligned));
+    }
+
+    private Assessment atCut(
+            Assessment assessment, CutReview review, StatusSnapshot statuses, FailoverOptions options) {
+        return Optional.ofNullable(review.refusal())
+                .or(() ->
+                        options.hasStoredMode() ? needsFlag(assessment.admitted(), review, statuses) : Optional.empty())
+                .map(assessment::refuse)
+                .orElseGet(() -> assessment.with(review).warn(review.warnings()));
+    }
+
+    /** The cut goes on aging in an outage, but nothing is copied after the source's last response. */
+    private Optional<Notice> needsFlag(List<LocalTopic> topics, CutReview review, StatusSnapshot statuses) {
+        lags.observe(statuses);
+        long silentMs = topics.stream()
+                .flatMap(topic -> mirror.partitionsOf(topic).stream())
+                .map(lags::sample)
+                .filter(sample -> sample.measuredAtMs() >= 0)
+                .mapToLong(lags::silentMs)
+                .min()
+                .orElse(0);
+        List<CutPlan> plans =
+                review.plans().values().stream().flatMap(List::stream).toList();
+        return FailoverChoice.needsFlag(plans, review.ageMs() - silentMs)
+                .map(refusal -> refusal.with("salvage", mirror.config().salvage()));
+    }
+
+    /** Assesses a stop of mirrored topics, and changes nothing. */
+    public CompletableFuture<Forecast> forecast(
+            List<LocalTopic> topics, StatusSnapshot statuses, FailoverOptions options) {
+        return this.<Assessment>assess(topics, statuses, options, CompletableFuture::completedFuture)
+                .thenCompose(assessment -> {
+                    Map<String, Notice> stalls = options.drains() ? Map.of() : stalls(assessment.names(), statuses);
+                    CompletableFuture<CoveredOffsets.Preview> offsets = options.drains()
+                                    || options.isConsistent()
+                                    || assessment.admitted().isEmpty()
+                            ? CompletableFuture.completedFuture(CoveredOffsets.Preview.NONE)
+                            : syncs.covered()
+                                    .preview(
+                                            assessment.admitted(),
+                                            options.keepsLatestOffsets(),
+                                            cuts.offsetLimit(assessment.admitted()));
+                    return offsets.thenApply(preview -> new Forecast(assessment, stalls, preview));
+                });
+    }
+
+    private Map<String, Notice> stalls(List<String> topics, StatusSnapshot statuses) {
+        Optional<String> general = mirror.cluster()
+                .quorumProblem()
+                .map(problem -> "the metadata quorum has no leader")
+                .or(() -> unavailable(mirror.cluster().unavailableStores()));
+        Map<String, Notice> stalls = new TreeMap<>();
+        for (String topic : topics) {
+            general.or(() -> StopRules.obstacle(statuses.of(topic)))
+                    .or(() -> unavailable(mirror.cluster().unavailablePartitions(topic)))
+                    .ifPresent(reason -> stalls.put(topic, StatusCode.STOP_BLOCKED.of(reason)));
+        }
+        return stalls;
+    }
+
+    private static Optional<String> unavailable(List<String> partitions) {
+        return partitions.isEmpty()
+                ? Optional.empty()
+                : Optional.of("these partitions lack a leader or enough in-sync replicas: " + Texts.some(partitions));
+    }
+
+    /**
+     * What applications would find different from the source, before or after the topic's stop. Each notice has a {@link Consequence}.
+     *
+     * @param atCut whether the groups get their offsets from the consistent cut, and not from the sync
+     * @param sourceSilent if so, a failed sync says nothing that the age of the offsets does not
+     */
+    List<Notice> differences(
+            LocalTopic topic, StatusSnapshot statuses, Defects defects, boolean atCut, boolean sourceSilent) {
+        List<Notice> differences = new ArrayList<>(defects.differences(topic.name(), statuses));
+        StartOffsets starts = LeftOutRanges.of(mirror, topic, statuses.of(topic.name()));
+        if (!starts.isEmpty()) {
+            differences.add(StatusCode.RECORDS_LEFT_OUT.of(starts.summary(mirror.compacted(topic.name()))));
+        }
+        differences.addAll(notRestored(topic));
+        notInPoint(topic, statuses).ifPresent(differences::add);
+        differences.addAll(cuts.differences(topic));
+        for (Notice notice : syncs.differences(topic.name())) {
+            if (!notice.is(StatusCode.OFFSETS_OUTDATED) && !notice.is(StatusCode.OFFSETS_NOT_SYNCED)) {
+                differences.add(notice);
+            } else if (!atCut
+                    && syncAgeMs(topic.name()) < 0
+                    && syncs.groupsOf(List.of(topic.name())).isEmpty()) {
+                // A group whose offsets were never synced starts where its auto.offset.reset says.
+                differences.add(Consequence.SKIPS.mark(notice));
+            } else if (!atCut && !sourceSilent) {
+                differences.add(notice);
+            }
+        }
+        int partitions = source.partitions(topic.name());
+        if (partitions > topic.partitions()) {
+            differences.add(StatusCode.PARTITIONS_LEFT_OUT.of(partitions, topic.partitions()));
+        }
+        return differences;
+    }
+
+    /** The handed-over records that the log lacks, and that only the nodes of the original cluster retained. */
+    private Optional<Notice> notInPoint(LocalTopic topic, StatusSnapshot statuses) {
+        Map<Integer, Long> ends = new TreeMap<>();
+        statuses.of(topic.name())
+                .forEach(part -> part.log().ifPresent(log -> ends.put(part.id().partition(), log.highWatermark())));
+        List<String> partitions = mirror.partitionsOf(topic).stream()
+                .flatMap(id -> mirror
+                        .pushes()
+                        .retained()
+                        .copyBack(id)
+                        .filter(copy -> copy.holders().isEmpty())
+                        .filter(copy -> copy.isPending()
+                                ? ends.getOrDefault(id.partition(), -1L) < copy.endOffset()
+                                : copy.stopId() == topic.desiredIndex() && copy.restoredOffset() < copy.endOffset())
+                        .map(copy -> id.partition() + " (up to offset " + (copy.endOffset() - 1) + ")")
+                        .stream())
+                .toList();
+        return partitions.isEmpty()
+                ? Optional.empty()
+                : Optional.of(StatusCode.HANDOVER_NOT_IN_POINT.of(Texts.some(partitions)));
+    }
+
+    /** The handed-over records that the stop has not restored, or that a stop now could not. */
+    private List<Notice> notRestored(LocalTopic topic) {
+        Set<Integer> running = new HashSet<>(mirror.leadership().otherBrokers());
+        running.add(mirror.leadership().self());
+        List<String> partitions = mirror.partitionsOf(topic).stream()
+                .flatMap(id -> mirror
+                        .pushes()
+                        .retained()
+                        .copyBack(id)
+                        .filter(copy -> !copy.holders().isEmpty())
+                        .filter(copy -> copy.isPending()
+                                ? Collections.disjoint(copy.holders(), running)
+                                : copy.stopId() == topic.desiredIndex() && copy.restoredOffset() < copy.endOffset())
+                        .map(copy -> id.partition() + " (up to offset " + (copy.endOffset() - 1) + ", on nodes "
+                                + copy.holders() + ")")
+                        .stream())
+                .toList();
+        return partitions.isEmpty() ? List.of() : List.of(StatusCode.HANDOVER_NOT_RESTORED.of(Texts.some(partitions)));
+    }
+
+    /** The age of the oldest offsets that the topics' groups get in the stored failover; -1 if it is unknown, null if there is no topic or no group is selected. */
+    public Long offsetsAgeMs(List<LocalTopic> topics) {
+        FailoverChoice.Mode mode = mirror.config().failover().mode();
+        CutStatus cut = mode == FailoverChoice.Mode.CONSISTENT ? cuts.status() : null;
+        if (cut != null && cut.isProven()) {
+            return offsetsAgeMs(
+                    topics,
+                    topic -> cuts.includes(topic) ? Optional.of(cuts.offsetsAgeMs(cut.ageMs())) : Optional.empty());
+        }
+        return offsetsAgeMs(
+                topics, mode == FailoverChoice.Mode.LATEST ? topic -> Optional.empty() : syncs.covered()::ageMs);
+    }
+
+    /** @param coveredAgeMs empty if the topic's groups keep their latest offsets */
+    Long offsetsAgeMs(List<LocalTopic> topics, Function<LocalTopic, Optional<Long>> coveredAgeMs) {
+        if (topics.isEmpty() || mirror.config().syncs().groups().isEmpty()) {
+            return null;
+        }
+        LongSummaryStatistics read = new LongSummaryStatistics();
+        LongSummaryStatistics unread = new LongSummaryStatistics();
+        for (LocalTopic topic : topics) {
+            long ageMs = coveredAgeMs.apply(topic).orElseGet(() -> syncAgeMs(topic.name()));
+            (isUnread(topic) ? unread : read).accept(ageMs);
+        }
+        return read.getMin() < 0 || unread.getMin() < 0 ? -1 : (read.getCount() > 0 ? read : unread).getMax();
+    }
+
+    /** Whether the last sync of the topic has found no group with an offset for it. */
+    boolean isUnread(LocalTopic topic) {
+        return !syncs.awaitsOffsets(topic.name())
+                && syncs.groupsOf(List.of(topic.name())).isEmpty();
+    }
+
+    long syncAgeMs(String topic) {
+        return syncs.offsetsAgeMs(topic, lags::offsetsAgeMs);
+    }
+
+    /** Adds what earlier leaders and coordinators have measured, as a receipt would. */
+    StatusSnapshot withKnownLag(StatusSnapshot statuses) {
+        return lags.recall(statuses);
+    }
+}

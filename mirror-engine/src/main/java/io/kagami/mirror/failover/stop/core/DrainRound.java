@@ -1,0 +1,134 @@
+package io.kagami.mirror.failover.stop.core;
+
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.failover.core.Drain;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.source.EndOffsets.End;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * What a drain or its dry run has read of the source and of the partition leaders.
+ *
+ * @param requestedAtMs when the source's end offsets were requested
+ */
+public record DrainRound(List<Topic> topics, long requestedAtMs) {
+    private static final String DETAIL = "detail";
+
+    /** @param obstacles those of the topic as a whole */
+    public record Topic(String name, boolean forwarded, List<Notice> obstacles, List<Partition> partitions) {
+        /** A forwarded topic need not be idle, because its switch proves the end offsets. */
+        public List<Notice> judge(Map<MirrorPartition, Drain> before, Map<MirrorPartition, Drain> after, long atMs) {
+            List<Notice> all = new ArrayList<>(obstacles);
+            for (Partition part : partitions) {
+                Optional<Notice> obstacle = forwarded ? part.openTransaction() : part.incompleteness();
+                if (obstacle.isEmpty() && !forwarded) {
+                    Drain drain = Drain.after(before.get(part.id()), part.end().offset(), atMs);
+                    after.put(part.id(), drain);
+                    obstacle = drain.isIdle()
+                            ? Optional.empty()
+                            : Optional.of(StatusCode.DRAIN_NOT_IDLE.of(Drain.STILL_MS / 1000));
+                }
+                obstacle.map(part::about).ifPresent(all::add);
+            }
+            return all;
+        }
+
+        /**
+         * What a drain would wait for until its timeout, if nothing changes.
+         *
+         * @param earlierEnds the source's end offsets of {@link Drain#STILL_MS} ago
+         */
+        public List<Notice> lastingObstacles(Map<MirrorPartition, Long> earlierEnds) {
+            List<Notice> all = new ArrayList<>(
+                    obstacles.stream().filter(obstacle -> !passes(obstacle)).toList());
+            if (forwarded) {
+                return all;
+            }
+            if (partitions.stream()
+                    .anyMatch(part -> part.end().offset() > earlierEnds.getOrDefault(part.id(), Long.MAX_VALUE))) {
+                all.add(StatusCode.DRAIN_PRODUCERS.of());
+            }
+            for (Partition part : partitions) {
+                part.incompleteness()
+                        .map(obstacle -> obstacle.is(StatusCode.DRAIN_LAG) && part.lacksSpace()
+                                ? StatusCode.DRAIN_DISK_FULL.of()
+                                : obstacle)
+                        .filter(obstacle -> !passes(obstacle))
+                        .map(part::about)
+                        .ifPresent(all::add);
+            }
+            return all;
+        }
+
+        /** Whether a forwarded topic only waits until its groups have been watched for long enough. */
+        boolean isWatched() {
+            return forwarded && !obstacles.isEmpty() && obstacles.stream().allMatch(DrainRound::isWatch);
+        }
+    }
+
+    public record Partition(PartitionStatus status, End end, boolean lacksSpace) {
+        MirrorPartition id() {
+            return status.id();
+        }
+
+        private Notice about(Notice obstacle) {
+            return obstacle.with(Notice.SUBJECTS, "partition " + id().partition());
+        }
+
+        private Optional<Notice> openTransaction() {
+            return status.openTransaction() < 0
+                    ? Optional.empty()
+                    : Optional.of(StatusCode.DRAIN_OPEN_TRANSACTION.of(status.openTransaction()));
+        }
+
+        /** Empty if the destination has all that the source had. */
+        private Optional<Notice> incompleteness() {
+            long lag = end.offset() - status.fetch().mirroredEnd();
+            if (end.error() != null) {
+                return detailed(StatusCode.DRAIN_END_UNKNOWN.of(end.error()));
+            } else if (status.log().isEmpty()) {
+                return Optional.of(
+                        status.isUnknown() ? StatusCode.STATE_UNKNOWN.of(status.note()) : StatusCode.LOG_OFFLINE.of());
+            } else if (lag < 0) {
+                return detailed(StatusCode.DRAIN_SOURCE_BEHIND.of(end.offset()));
+            } else if (status.reportedPhase() != Phase.MIRRORING) {
+                return detailed(StatusCode.DRAIN_NOT_MIRRORING.of(status.stateName()));
+            }
+            return lag > 0 ? detailed(StatusCode.DRAIN_LAG.of(lag)) : openTransaction();
+        }
+
+        /** Adds the partition's failure or stall. */
+        private Optional<Notice> detailed(Notice obstacle) {
+            return Optional.of(obstacle.with(
+                    DETAIL,
+                    Optional.ofNullable(status.error())
+                            .or(status::stall)
+                            .map(Notice::text)
+                            .orElse(null)));
+        }
+    }
+
+    private static boolean isWatch(Notice obstacle) {
+        return obstacle.is(StatusCode.SOURCE_GROUPS_UNDECIDED) || obstacle.is(StatusCode.FORWARD_SETTLING);
+    }
+
+    /** Whether the obstacle only needs time. A drain mirrors new partitions, and the mirror can pass an end offset that was read before its own. */
+    private static boolean passes(Notice obstacle) {
+        return isWatch(obstacle)
+                || (!obstacle.values().containsKey(DETAIL)
+                        && Stream.of(
+                                        StatusCode.DRAIN_PARTITIONS_DIFFER,
+                                        StatusCode.DRAIN_SOURCE_BEHIND,
+                                        StatusCode.DRAIN_NOT_MIRRORING,
+                                        StatusCode.DRAIN_LAG,
+                                        StatusCode.DRAIN_OPEN_TRANSACTION)
+                                .anyMatch(obstacle::is));
+    }
+}

@@ -1,0 +1,199 @@
+package io.kagami.mirror.failover.tail;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.Failpoint;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.failover.tail.Tails.Reading;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.operation.TopicResults;
+import io.kagami.mirror.operation.TopicSelection;
+import io.kagami.mirror.peer.PushCalls.TailRange;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Saves the tails of stopped topics in salvage files on their partitions' leaders. A request works for a bounded time, and the next one continues
+ * from the stored offsets. Used on the mirror's loop only.
+ */
+public final class TailSalvage {
+    private static final long WORK_MS = 5_000;
+    private static final long RETRY_MS = 10_000;
+    private static final int PARTITIONS_AT_ONCE = 16;
+
+    /** @param problem why the partition's tail cannot be saved any further now, or null */
+    private record Progress(Tail tail, long records, boolean continues, Notice problem) {
+        /** No batch identifies such a position, so it is not stored: a later reuse of its offsets could not be noticed. */
+        boolean isInGap() {
+            return continues && tail.savedHash() == 0;
+        }
+
+        Progress end(Notice cause) {
+            return new Progress(tail, records, false, cause);
+        }
+    }
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final Tails tails;
+    private final Flow flow;
+    private final Flow.Gate requests;
+
+    public TailSalvage(MirrorContext mirror, SourceCluster source, Tails tails) {
+        this.mirror = mirror;
+        this.source = source;
+        this.tails = tails;
+        this.flow = new Flow(mirror.executor());
+        this.requests = new Flow.Gate(flow, 1);
+    }
+
+    /** A topic without a tail of its own is refused if it is named, and skipped if a pattern matches it. */
+    public CompletableFuture<List<TopicResult>> run(TopicRequest request) {
+        return requests.run(() -> flow.on(mirror.leadership().catchUp()).thenCompose(current -> {
+            TopicSelection selection = TopicSelection.of(mirror, request.topics(), request.exclude());
+            List<LocalTopic> stopped = selection.topics().stream()
+                    .filter(topic -> topic.role().isStopped())
+                    .toList();
+            return measure(stopped).thenCompose(this::saveAll).thenApply(saved -> {
+                List<TopicResult> results = new ArrayList<>(selection.refused());
+                for (LocalTopic topic : selection.topics()) {
+                    if (saved.containsKey(topic.name())) {
+                        results.add(result(topic, saved.get(topic.name())));
+                    } else if (request.topics().contains(topic.name())) {
+                        StatusCode cause =
+                                topic.role().isStopped() ? StatusCode.TAIL_COPIED_BACK : StatusCode.TAIL_NOT_STOPPED;
+                        results.add(TopicResults.invalidState(topic.name(), cause.of()));
+                    }
+                }
+                return results;
+            });
+        }));
+    }
+
+    private CompletableFuture<Map<String, List<Reading>>> measure(List<LocalTopic> topics) {
+        return flow.retry(RETRY_MS, () -> tails.measure(topics, true)).exceptionally(failure -> {
+            throw new Refused(Errors.NETWORK_EXCEPTION.code(), notSaved(failure).text());
+        });
+    }
+
+    private CompletableFuture<Map<String, List<Progress>>> saveAll(Map<String, List<Reading>> readings) {
+        List<Reading> all = readings.values().stream().flatMap(List::stream).toList();
+        long deadlineMs = mirror.executor().elapsedMs() + WORK_MS;
+        return flow.each(all, PARTITIONS_AT_ONCE, reading -> save(reading, deadlineMs))
+                .thenApply(progress -> {
+                    Map<String, List<Progress>> byTopic = new TreeMap<>();
+                    readings.keySet().forEach(name -> byTopic.put(name, new ArrayList<>()));
+                    for (int i = 0; i < all.size(); i++) {
+                        byTopic.get(all.get(i).key().topic()).add(progress.get(i));
+                    }
+                    return byTopic;
+                });
+    }
+
+    private CompletableFuture<Progress> save(Reading reading, long deadlineMs) {
+        Tail tail = reading.tail();
+        Progress none = new Progress(tail, 0, false, null);
+        if (reading.unknown() != null) {
+            return completedFuture(none.end(StatusCode.TAIL_NOT_SAVED.of(reading.unknown())));
+        }
+        if (tails.comparer().isPending(reading)) {
+            return completedFuture(new Progress(tail, 0, true, null));
+        }
+        if (tail.unsaved() > 0 && reading.key().partition() >= reading.topic().partitions()) {
+            return completedFuture(none.end(StatusCode.TAIL_NEEDS_PARTITIONS.of(
+                    source.partitions(reading.key().topic()))));
+        }
+        long to = reading.stableOffset();
+        return flow.iterate(
+                        new Progress(tail, 0, tail.savedOffset() < to, null),
+                        sum -> !sum.continues()
+                                || (mirror.executor().elapsedMs() >= deadlineMs
+                                        && (!sum.isInGap() || sum.tail().savedOffset() == tail.savedOffset())),
+                        sum -> step(reading, sum, to).exceptionally(failure -> sum.end(notSaved(failure))))
+                .thenApply(sum ->
+                        sum.continues() || sum.problem() != null || sum.tail().savedOffset() >= tail.endOffset()
+                                ? sum
+                                : sum.end(StatusCode.TAIL_TRANSACTION_OPEN.of()));
+    }
+
+    private CompletableFuture<Progress> step(Reading reading, Progress sum, long to) {
+        MirrorPartition id = reading.id();
+        Tail tail = sum.tail();
+        return flow.retry(RETRY_MS, () -> tails.comparer().leader(id).salvageTail(id, range(reading, tail, to)))
+                .thenCompose(step -> {
+                    Failpoint.reached("salvage:after-ledger");
+                    int hash = step.nextOffset() == tail.savedOffset() ? tail.savedHash() : step.lastHash();
+                    Tail saved = tail.savedTo(step.nextOffset(), reading.leaderEpoch(), hash);
+                    Progress next = new Progress(saved, sum.records() + step.records(), step.nextOffset() < to, null);
+                    if (next.isInGap()) {
+                        return completedFuture(next);
+                    }
+                    tails.stored().put(id.topicId(), id.partition(), saved);
+                    return tails.stored().flush().thenApply(stored -> next);
+                });
+    }
+
+    private TailRange range(Reading reading, Tail tail, long to) {
+        if (mirror.cluster()
+                .topic(reading.key().topic())
+                .map(tails::receipt)
+                .filter(last -> last.stopId() == tail.stopId())
+                .isEmpty()) {
+            throw new Refused(Errors.INVALID_REQUEST.code(), "the topic has changed, or its receipt is not loaded yet");
+        }
+        return new TailRange(
+                tail.stopId(), reading.key().topicId(), tail.commonOffset(), reading.aborted(), tail.savedOffset(), to);
+    }
+
+    private static Notice notSaved(Throwable failure) {
+        return StatusCode.TAIL_NOT_SAVED.of(Texts.reason(Causes.of(failure)));
+    }
+
+    private TopicResult result(LocalTopic topic, List<Progress> partitions) {
+        Map<String, List<Integer>> failed = IntStream.range(0, partitions.size())
+                .filter(number -> partitions.get(number).problem() != null)
+                .boxed()
+                .collect(Collectors.groupingBy(
+                        number -> partitions.get(number).problem().code(), TreeMap::new, Collectors.toList()));
+        List<Notice> causes = new ArrayList<>();
+        causes.add(StatusCode.TAIL_SAVED
+                .of(partitions.stream().mapToLong(Progress::records).sum())
+                .with("stopId", topic.desiredIndex())
+                .with("firstMark", TailRange.firstMark(topic.desiredIndex()))
+                .with("endMark", TailRange.firstMark(topic.desiredIndex() + 1)));
+        failed.values()
+                .forEach(numbers -> causes.add(partitions
+                        .get(numbers.get(0))
+                        .problem()
+                        .with(Notice.SUBJECTS, Texts.named(numbers, number -> topic.name() + "-" + number))));
+        if (partitions.stream().anyMatch(Progress::continues)) {
+            causes.add(StatusCode.TAIL_CONTINUES.of());
+        }
+        if (topic.role().lastStop().isConsistent()) {
+            causes.add(StatusCode.TAIL_RECOMPUTED.of());
+        }
+        if (mirror.compacted(topic.name())) {
+            causes.add(StatusCode.TAIL_COMPACTED.of());
+        }
+        return TopicResult.of(
+                topic.name(),
+                failed.isEmpty() ? Errors.NONE : Errors.OFFSET_NOT_AVAILABLE,
+                causes.toArray(Notice[]::new));
+    }
+}

@@ -1,0 +1,475 @@
+package io.kagami.mirror.inspect;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.mirror.copy.start.Discovery;
+import io.kagami.mirror.core.OperationRequest;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.failover.core.FailoverChoice;
+import io.kagami.mirror.failover.stop.Assessor;
+import io.kagami.mirror.failover.stop.Defects;
+import io.kagami.mirror.failover.stop.FailoverOptions;
+import io.kagami.mirror.failover.stop.Upstream;
+import io.kagami.mirror.failover.tail.TailWatch;
+import io.kagami.mirror.inspect.core.FailoverLag;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.loop.Windows;
+import io.kagami.mirror.operation.TopicSelection;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalPushes.PushedTopic;
+import io.kagami.mirror.ports.LossLedger.Wait;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.coordinator.Pushes;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.status.Findings;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.sync.Syncs;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.status.Consequence;
+import io.kagami.protocol.status.CutStatus;
+import io.kagami.protocol.status.FindingKind;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.TopicSummary;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** One check of whether a mirror is ready for a failover. An error is a reason why it is not. Used on the mirror's loop only. */
+public final class ReadinessCheck {
+    private static final long POLL_MARGIN_MS = 1_000;
+    private static final long SOURCE_TIMEOUT_MS = 10_000;
+    /** A cut is never quite current, so this age is accepted also with a lower limit on the lag. */
+    private static final long CUT_AGE_MS = 5_000;
+
+    /** The findings that only repeat that the cluster is frozen. */
+    private static final List<StatusCode> FREEZE_SYMPTOMS =
+            List.of(StatusCode.LAG_UNKNOWN, StatusCode.CUT_OLD, StatusCode.SYNC_PENDING, StatusCode.OFFSETS_NOT_SYNCED);
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final PartitionLeaders leaders;
+    private final Syncs syncs;
+    private final Discovery discovery;
+    private final Assessor assessor;
+    private final Descriptions descriptions;
+    private final TailWatch tails;
+    private final CompletableFuture<CheckClusterMirrorResponse> response;
+    private final TopicSelector selected;
+    private final TopicRequest request;
+    private final long maxLagMs;
+    private final List<MirrorFinding> findings = new ArrayList<>();
+
+    /** By kind, the ledger's unacknowledged entries for a part of the mirror's topics. */
+    private final Map<String, Long> selectedLosses = new HashMap<>();
+
+    private TopicSelection selection;
+    private List<LocalTopic> active;
+    private Set<String> sourceTopics = Set.of();
+    private Notice sourceProblem = StatusCode.SOURCE_TIMED_OUT.of(SOURCE_TIMEOUT_MS / 1000);
+    private Upstream upstream = Upstream.NONE;
+    private Set<String> compared = Set.of();
+    private boolean sourceRead;
+    private Defects defects = Defects.NONE;
+
+    /** @throws Refused if a pattern is invalid */
+    public ReadinessCheck(
+            MirrorContext mirror,
+            SourceCluster source,
+            PartitionLeaders leaders,
+            Syncs syncs,
+            Discovery discovery,
+            Assessor assessor,
+            Descriptions descriptions,
+            TailWatch tails,
+            TopicRequest request,
+            long maxLagMs,
+            CompletableFuture<CheckClusterMirrorResponse> response) {
+        this.leaders = leaders;
+        this.discovery = discovery;
+        this.assessor = assessor;
+        this.descriptions = descriptions;
+        this.tails = tails;
+        this.response = response;
+        this.selected = TopicSelection.selector(request.topics(), request.exclude());
+        this.mirror = mirror;
+        this.source = source;
+        this.syncs = syncs;
+        this.request = request;
+        this.maxLagMs = maxLagMs;
+        select();
+    }
+
+    private void select() {
+        selection = TopicSelection.withPushes(mirror, request.topics(), request.exclude());
+        active = selection.topics().stream()
+                .filter(topic -> !topic.role().isStopped())
+                .toList();
+    }
+
+    /** The source's topics are read again, because a new topic or partition would be lost whole. */
+    public void begin() {
+        if (mirror.isFrozen()) {
+            sourceProblem = source.state();
+            countLosses(this::readDestination);
+            return;
+        }
+        mirror.executor().after(SOURCE_TIMEOUT_MS, this::readDestination);
+        Consumer<Throwable> failed = failure -> {
+            sourceProblem = StatusCode.TOPICS_UNREADABLE.of(Texts.reason(failure));
+            readDestination();
+        };
+        if (mirror.config().discovery() == null) {
+            source.metadata(
+                    Stream.concat(active.stream(), stopped().stream())
+                            .map(LocalTopic::name)
+                            .toList(),
+                    this::onTopics,
+                    failed);
+        } else {
+            source.allTopics(
+                    Stream.concat(names().stream(), mirror.config().includedNames().stream())
+                            .toList(),
+                    this::onTopics,
+                    failed);
+        }
+    }
+
+    private List<String> names() {
+        return active.stream().map(LocalTopic::name).toList();
+    }
+
+    private List<LocalTopic> stopped() {
+        return mirror.isFrozen() ? List.of() : selection.leftStopped(mirror, source);
+    }
+
+    private void onTopics(ClusterMetadata metadata) {
+        sourceTopics = SourceCluster.userTopics(metadata);
+        Upstream.read(mirror, source, described -> {
+            upstream = described;
+            sourceProblem = null;
+            List<Consumer<Runnable>> steps =
+                    List.of(this::compareStopped, this::awaitFirstOffsets, this::compareQuotas, this::countLosses);
+            Windows.run(steps, steps.size(), Consumer::accept, this::readDestination);
+        });
+    }
+
+    /** After a failure, the findings name the topics as not compared. */
+    private void compareStopped(Runnable then) {
+        mirror.whenDone(
+                tails.compare(stopped()),
+                names -> {
+                    compared = names;
+                    then.run();
+                },
+                failure -> then.run());
+    }
+
+    /** The first round after a start or a change of coordinator is due within seconds, so it is brought forward. */
+    private void awaitFirstOffsets(Runnable then) {
+        if (withoutOffsets().isEmpty()) {
+            then.run();
+        } else {
+            syncs.afterGroupRound(then);
+        }
+    }
+
+    private void compareQuotas(Runnable then) {
+        syncs.quotas().check(found -> {
+            findings.addAll(found);
+            then.run();
+        });
+    }
+
+    private List<String> withoutOffsets() {
+        return active.stream()
+                .filter(topic -> topic.role().isFetched())
+                .map(LocalTopic::name)
+                .filter(syncs::awaitsOffsets)
+                .toList();
+    }
+
+    private boolean isPartial() {
+        return !mirror.topicNames().stream().allMatch(selected::matches);
+    }
+
+    private CompletableFuture<?> countSelectedLosses(Flow flow) {
+        Set<String> names = Set.copyOf(selection.names());
+        if (!isPartial() || mirror.ledger().countAll(mirror.name()).isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return flow.on(mirror.ledger()
+                        .countUnacknowledged(
+                                entry -> mirror.name().equals(entry.mirror()) && names.contains(entry.topic())))
+                .thenAccept(counts -> Stream.of(LedgerEntry.Kind.values())
+                        .forEach(kind -> selectedLosses.put(kind.name(), counts.getOrDefault(kind, 0L))));
+    }
+
+    private void countLosses(Runnable then) {
+        Flow flow = new Flow(mirror.executor());
+        mirror.whenDone(
+                flow.on(mirror.ledger().refreshCount(mirror.name())).thenCompose(done -> countSelectedLosses(flow)),
+                counted -> then.run(),
+                failure -> {
+                    add(Severity.WARNING, FindingKind.LEDGER, StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
+                    then.run();
+                });
+    }
+
+    private void readDestination() {
+        if (sourceRead) {
+            return;
+        }
+        sourceRead = true;
+        select(); // Discovery may have started a topic in the meantime.
+        if (sourceProblem != null) {
+            add(Severity.ERROR, FindingKind.SOURCE, sourceProblem);
+        }
+        discovery
+                .unmirrored(selected, sourceTopics)
+                .forEach((topic, reason) -> findings.add(FindingKind.NOT_MIRRORED.of(Severity.ERROR, topic, reason)));
+        readDefects(() -> syncs.compareGroups(() -> leaders.statusesOfAllBrokers(names(), this::assess)));
+    }
+
+    private void assess(StatusSnapshot statuses) {
+        FailoverOptions options =
+                FailoverOptions.of(mirror.config().failover().applyTo(OperationRequest.stop("", request, 0)));
+        Stages.forward(
+                assessor.forecast(active, statuses, options).thenApply(forecast -> result(statuses, forecast)),
+                response);
+    }
+
+    /** Adds the refusals that no other finding explains, and the risks. The findings about states and replicas name the stalls. */
+    private void checkFailover(StatusSnapshot statuses, Assessor.Forecast forecast) {
+        Set<String> reported =
+                findings.stream().map(found -> found.notice().code()).collect(Collectors.toSet());
+        Findings obstacles = new Findings();
+        forecast.assessment().refusals().forEach((topic, refusal) -> {
+            boolean named = (refusal.is(StatusCode.STOP_OF_UNKNOWN) || refusal.is(StatusCode.STOP_OF_UNALIGNED))
+                    ? statuses.of(topic).stream().anyMatch(part -> part.reportedPhase() != Phase.MIRRORING)
+                    : reported.contains(StatusCode.CUT_ABSENT.name()) && refusal.is(StatusCode.CUT_UNPROVEN);
+            if (!named) {
+                obstacles.add(refusal, topic);
+            }
+        });
+        findings.addAll(obstacles.as(Severity.ERROR, FindingKind.STATE));
+        Optional.ofNullable(forecast.assessment().cut())
+                .flatMap(assessor.cuts()::lossBeyondAge)
+                .ifPresent(loss -> add(Severity.WARNING, FindingKind.CUT, loss));
+        // The first offset of a new group is covered only by the next round, which is ordinary lag.
+        forecast.warnings().stream()
+                .filter(notice -> !notice.is(StatusCode.GROUPS_NOT_COVERED) && !reported.contains(notice.code()))
+                .filter(notice -> Consequence.of(notice).isSevere())
+                .forEach(notice -> add(Severity.WARNING, FindingKind.GROUP_OFFSETS, notice));
+    }
+
+    /** An unreadable ledger may hide a finding. */
+    private void readDefects(Runnable then) {
+        mirror.whenDone(
+                Defects.read(mirror, active, Wait.BRIEFLY),
+                found -> {
+                    defects = found;
+                    then.run();
+                },
+                failure -> {
+                    add(Severity.ERROR, FindingKind.RECORDS, StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
+                    then.run();
+                });
+    }
+
+    /** A failover loses nothing more of a topic that the source has deleted, but all of one that it has created again. */
+    private void checkIdentities(StatusSnapshot statuses, Assessor.Forecast forecast) {
+        Stream.concat(active.stream(), stopped().stream().filter(topic -> !mirror.hasPushed(topic.name())))
+                .filter(topic -> sourceTopics.contains(topic.name()) && !source.same(SourceKey.of(topic, 0)))
+                .forEach(topic -> findings.add(FindingKind.NOT_MIRRORED.of(
+                        Severity.ERROR,
+                        topic.name(),
+                        StatusCode.TOPIC_RECREATED.of(source.topicId(topic.name()), topic.sourceTopicId()))));
+        Findings deleted = new Findings();
+        List<LocalTopic> remaining = new ArrayList<>();
+        for (LocalTopic topic : active) {
+            boolean exists = sourceTopics.contains(topic.name());
+
+            boolean canFailOver = !forecast.assessment().refusals().containsKey(topic.name())
+                    && !forecast.stalls().containsKey(topic.name());
+            if (!exists && canFailOver && statuses.isDeletedOnSource(topic.name())) {
+                deleted.add(StatusCode.TOPIC_DELETED.of(), topic.name());
+            } else {
+                remaining.add(topic);
+            }
+        }
+        findings.addAll(deleted.as(Severity.WARNING, FindingKind.DELETED));
+        active = remaining;
+    }
+
+    private CheckClusterMirrorResponse result(StatusSnapshot statuses, Assessor.Forecast forecast) {
+        checkIdentities(statuses, forecast);
+        selection
+                .refused()
+                .forEach(result -> findings.add(Findings.refused(Severity.ERROR, FindingKind.NO_MATCH, result)));
+        if (active.isEmpty() && selection.refused().isEmpty()) {
+            add(Severity.ERROR, FindingKind.NO_MATCH, StatusCode.NO_ACTIVE_TOPIC.of());
+        }
+        Pushes.failure(selection.pushed()).ifPresent(cause -> add(Severity.ERROR, FindingKind.PUSH, cause));
+        if (!selection.pushed().isEmpty()) {
+            add(
+                    Severity.WARNING,
+                    FindingKind.PUSH,
+                    StatusCode.TOPIC_PUSHED
+                            .of(mirror.name())
+                            .with(Notice.SUBJECTS, Texts.named(selection.pushed(), PushedTopic::name)));
+        }
+        findings.addAll(tails.findings(stopped(), compared));
+        statuses.notes().forEach(note -> add(Severity.WARNING, FindingKind.SOURCE, note));
+        long lagMs = checkPartitions(statuses);
+        Upstream.Verdict chain = upstream.judge(Set.copyOf(names()), Math.max(0, maxLagMs - Math.max(0, lagMs)));
+        findings.addAll(chain.findings());
+        List<Notice> problems = syncs.problems(names());
+        problems.forEach(problem -> add(Severity.ERROR, FindingKind.SYNC, problem));
+        (isPartial() ? syncs.report(selection.topics()) : syncs.report()).forEach(this::checkSync);
+        if (!withoutOffsets().isEmpty() && problems.isEmpty()) {
+            add(
+                    Severity.ERROR,
+                    FindingKind.SYNC,
+                    StatusCode.OFFSETS_NOT_SYNCED.of().with(Notice.SUBJECTS, Texts.some(withoutOffsets())));
+        }
+        CutStatus cut = active.isEmpty() ? null : assessor.cuts().status();
+        if (cut != null) {
+            checkCut(cut);
+        }
+        checkFailover(statuses, forecast);
+        Map<String, Long> counts = new TreeMap<>(mirror.ledger().countAll(mirror.name()));
+        counts.replaceAll(selectedLosses::getOrDefault);
+        counts.values().removeIf(entries -> entries == 0);
+        counts.forEach((kind, entries) -> {
+            Notice losses = StatusCode.LEDGER_ENTRIES.of(entries, kind).with("mirror", mirror.name());
+            add(Severity.WARNING, FindingKind.LEDGER, losses);
+        });
+        if (mirror.isFrozen()) {
+            findings.removeIf(finding -> FREEZE_SYMPTOMS.stream().anyMatch(finding.notice()::is));
+        }
+        return new CheckClusterMirrorResponse(
+                (short) 0,
+                null,
+                active.size(),
+                active.stream().mapToInt(LocalTopic::partitions).sum(),
+                lagMs < 0 || chain.lagMs() < 0 ? -1 : lagMs + chain.lagMs(),
+                List.copyOf(findings),
+                assessor.offsetsAgeMs(active),
+                cut,
+                mirror.config().failover().status().orElse(null),
+                null);
+    }
+
+    /** The cut is no obstacle to a stored failover that does not use it. */
+    private void checkCut(CutStatus cut) {
+        FailoverChoice.Mode mode = mirror.config().failover().mode();
+        Severity severity = mode == null || mode == FailoverChoice.Mode.CONSISTENT ? Severity.ERROR : Severity.WARNING;
+        // Without a stored mode, the failover uses the cut only if a flag asks for it.
+        assessor.cuts()
+                .incomplete(active)
+                .ifPresent(notice -> add(mode == null ? Severity.WARNING : severity, FindingKind.CUT, notice));
+        if (cut.ageMs() > Math.max(maxLagMs, CUT_AGE_MS)) {
+            Notice old = StatusCode.CUT_OLD.of(cut.age()).with("ageMs", cut.ageMs());
+            add(severity, FindingKind.CUT, cut.explain(old));
+        } else {
+            cut.remarks().stream()
+                    .filter(remark -> !(isPartial() && remark.is(StatusCode.CUT_OMITS_TOPICS)))
+                    .forEach(remark -> add(cut.isProven() ? Severity.WARNING : severity, FindingKind.CUT, remark));
+        }
+    }
+
+    /** Returns the largest lag, or -1 if one is unknown. */
+    private long checkPartitions(StatusSnapshot statuses) {
+        Map<PartitionName, PartitionStatus> reported = statuses.byPartition();
+        Findings states = new Findings();
+        Findings lags = new Findings();
+        LongSummaryStatistics lagsMs = new LongSummaryStatistics();
+        for (LocalTopic topic : worstFirst(reported)) {
+            for (PartitionStatus part : partitions(topic, reported)) {
+                MirrorPartition id = part.id();
+                long lag = part.fetch().lag();
+                long lagMs = FailoverLag.lagMs(
+                        lag,
+                        part.fetch().completeAtMs(),
+                        mirror.executor().nowMs(),
+                        2L * mirror.config().fetch().waitMs() + POLL_MARGIN_MS);
+                lagsMs.accept(lagMs);
+                if (part.reportedPhase() != Phase.MIRRORING
+                        || part.log().isEmpty()
+                        || (lag < 0 && mirror.cluster().lacksSpace(id))) {
+                    states.add(
+                            StatusCode.PARTITION_STATE.of(part.stateName()).with("details", part.text()),
+                            id.toString());
+                } else {
+                    String figures = lag < 0
+                            ? ""
+                            : " (" + lag + " records"
+                                    + (lagMs < 0 ? "" : String.format(Locale.ROOT, ", %.1f s", lagMs / 1000.0)) + ")";
+                    String stall = part.stall().map(Notice::text).orElse(null);
+                    FailoverLag.problem(lag, lagMs, maxLagMs)
+                            .ifPresent(problem -> lags.add(problem.with("stall", stall), id + figures));
+                }
+            }
+            defects.findings(topic.name(), statuses)
+                    .forEach(notice -> findings.add(FindingKind.RECORDS.of(Severity.ERROR, topic.name(), notice)));
+            int onSource = source.partitions(topic.name());
+            if (onSource > topic.partitions()) {
+                Notice counts = StatusCode.PARTITION_COUNT.of(onSource, topic.partitions());
+                findings.add(FindingKind.NOT_MIRRORED.of(Severity.ERROR, topic.name(), counts));
+            }
+        }
+        findings.addAll(states.as(Severity.ERROR, FindingKind.STATE));
+        findings.addAll(lags.as(Severity.ERROR, FindingKind.LAG));
+        return lagsMs.getCount() == 0 || lagsMs.getMin() < 0 ? -1 : lagsMs.getMax();
+    }
+
+    /** A finding names only its first few subjects, so they must be those that describe lists first. */
+    private List<LocalTopic> worstFirst(Map<PartitionName, PartitionStatus> reported) {
+        Map<TopicSummary, LocalTopic> ranked = new TreeMap<>(TopicSummary.WORST_FIRST);
+        active.forEach(topic -> ranked.put(descriptions.summary(topic, partitions(topic, reported)), topic));
+        return List.copyOf(ranked.values());
+    }
+
+    private List<PartitionStatus> partitions(LocalTopic topic, Map<PartitionName, PartitionStatus> reported) {
+        return mirror.partitionsOf(topic).stream()
+                .map(id -> reported.getOrDefault(id.at(), PartitionStatus.unknown(id, "no leader has loaded it")))
+                .toList();
+    }
+
+    private void checkSync(MirrorSync sync) {
+        if (sync.errorMessage() == null && sync.lastSuccessAgoMs() < 0) {
+            add(Severity.ERROR, FindingKind.SYNC, StatusCode.SYNC_PENDING.of(sync.name()));
+        }
+        sync.details()
+                .differences()
+                .forEach(notice -> add(Severity.WARNING, FindingKind.SYNC, notice.with("sync", sync.name())));
+    }
+
+    private void add(Severity severity, FindingKind kind, Notice notice) {
+        findings.add(kind.of(severity, notice));
+    }
+}

@@ -1,0 +1,302 @@
+package io.kagami.mirror.inspect;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.config.MirrorKey;
+import io.kagami.mirror.core.PatternAdvice;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.ports.InternalRecords;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceGroupConfigs;
+import io.kagami.mirror.source.SourceGroups;
+import io.kagami.mirror.sync.offsets.UnsupportedGroups;
+import io.kagami.protocol.MirrorMessages.PatternMatch;
+import io.kagami.protocol.MirrorMessages.SourceCheck;
+import io.kagami.protocol.PatternList;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.Connection;
+import io.kagami.protocol.client.Node;
+import io.kagami.protocol.client.admin.GroupCalls;
+import io.kagami.protocol.client.admin.MetadataCalls;
+import io.kagami.protocol.config.MirrorMakerFile;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+
+/** One check of a mirror against its source: connects to every broker, matches each filter pattern and looks for missing ACLs. Runs on the mirror's loop. */
+public final class SourceInspection {
+    /** Above the connection timeout, and below the request timeout of the CLI. */
+    private static final long TIMEOUT_MS = 14_000;
+
+    private static final int EXAMPLES_MAX = 10;
+    /** The first Metadata version that reports authorized operations. */
+    private static final int OPERATIONS_VERSION = 8;
+
+    private static final List<String> CUT_TOPICS =
+            List.of(InternalRecords.OFFSETS_TOPIC, InternalRecords.TRANSACTIONS_TOPIC);
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final Predicate<String> needed;
+    private final Consumer<Result> done;
+    private final Map<Integer, String> unreachable = new TreeMap<>();
+    private final Map<AclOperation, List<String>> denied = new EnumMap<>(AclOperation.class);
+    private final SortedSet<String> groups = new TreeSet<>();
+    private final Map<String, SourceGroups.Unsupported> unsupported = new TreeMap<>();
+    private final SortedSet<String> standalone = new TreeSet<>();
+    private final Set<String> deadLettering = new TreeSet<>();
+    private final List<PatternMatch> matches = new ArrayList<>();
+    private final List<Notice> warnings = new ArrayList<>();
+    private final List<Notice> cutProblems = new ArrayList<>();
+    /** Null until the source has listed them. */
+    private SortedSet<String> topics;
+
+    private int pendingBrokers;
+    private int unlistedBrokers;
+    private boolean aclsRequested;
+    private boolean aclsKnown;
+    private boolean finished;
+
+    /**
+     * @param unreachable by id, why an advertised broker cannot be used
+     * @param denied the needed topics on which the mirror's principal lacks an operation
+     * @param aclsKnown false if the source did not report the principal's operations
+     * @param cutProblems the internal topics that a consistent cut needs and cannot read
+     * @param standaloneGroups those that have offsets, but never had a member
+     */
+    public record Result(
+            SourceCheck check,
+            List<Notice> warnings,
+            Map<Integer, String> unreachable,
+            Map<AclOperation, List<String>> denied,
+            boolean aclsKnown,
+            List<Notice> unsupportedGroups,
+            List<Notice> cutProblems,
+            List<String> standaloneGroups) {}
+
+    /** @param needed the topics whose ACLs are checked */
+    public SourceInspection(
+            MirrorContext mirror, SourceCluster source, Predicate<String> needed, Consumer<Result> done) {
+        this.needed = needed;
+        this.mirror = mirror;
+        this.source = source;
+        this.done = done;
+    }
+
+    public void start() {
+        mirror.executor().after(TIMEOUT_MS, this::finish);
+        // The source's status reports the cause of a failure.
+        source.allTopics(mirror.config().includedNames(), this::onTopics, failure -> finish());
+    }
+
+    private void onTopics(ClusterMetadata metadata) {
+        topics = metadata.topics().values().stream()
+                .filter(topic -> topic.errorCode() == 0 && !topic.internal())
+                .map(ClusterMetadata.Topic::name)
+                .collect(Collectors.toCollection(TreeSet::new));
+        pendingBrokers = metadata.nodes().size();
+        unlistedBrokers = Math.max(1, pendingBrokers);
+        if (pendingBrokers == 0) {
+            finish();
+        }
+        for (Node node : metadata.nodes().values()) {
+            unreachable.put(
+                    node.id(), node.host() + ":" + node.port() + " did not respond within " + TIMEOUT_MS / 1000 + " s");
+            source.connect(node.id(), this::checkAcls, failure -> brokerFailed(node.id(), failure));
+        }
+    }
+
+    private void checkAcls(Connection connection) {
+        if (aclsRequested || connection.version(ApiKeys.METADATA.id).orElse(0) < OPERATIONS_VERSION) {
+            listGroups(connection);
+            return;
+        }
+        aclsRequested = true;
+        List<String> forCut = mirror.config().keepsCut() ? CUT_TOPICS : List.of();
+        mirror.onLoop(
+                MetadataCalls.withOperations(Stream.concat(topics.stream().filter(needed), forCut.stream())
+                                .distinct()
+                                .toList())
+                        .sendTo(connection::send),
+                response -> {
+                    for (MetadataResponseTopic topic : response.topics()) {
+                        if (forCut.contains(topic.name())) {
+                            onCutTopic(topic);
+                        } else {
+                            onOperations(topic.name(), topic.topicAuthorizedOperations());
+                        }
+                    }
+                    aclsKnown = true;
+                    listGroups(connection);
+                },
+                failure -> listGroups(connection));
+    }
+
+    private void onCutTopic(MetadataResponseTopic topic) {
+        int operations = topic.topicAuthorizedOperations();
+        if (topic.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()
+                || (has(operations, AclOperation.DESCRIBE) && !has(operations, AclOperation.READ))) {
+            cutProblems.add(StatusCode.CUT_DENIED.of(topic.name()));
+        } else if (topic.partitions().isEmpty()) {
+            cutProblems.add(StatusCode.CUT_TOPIC_HIDDEN.of(topic.name()));
+        }
+    }
+
+    private void onOperations(String topic, int operations) {
+        // Every visible topic has DESCRIBE; without it, the source does not report operations.
+        if (has(operations, AclOperation.DESCRIBE)) {
+            for (AclOperation operation : List.of(AclOperation.READ, AclOperation.DESCRIBE_CONFIGS)) {
+                boolean allowed = has(operations, operation);
+                source.faults()
+                        .onResponse(
+                                operation, topic, (allowed ? Errors.NONE : Errors.TOPIC_AUTHORIZATION_FAILED).code());
+                if (!allowed) {
+                    denied.computeIfAbsent(operation, key -> new ArrayList<>()).add(topic);
+                }
+            }
+        }
+    }
+
+    private static boolean has(int operations, AclOperation operation) {
+        return (operations & (1 << operation.code())) != 0;
+    }
+
+    private void listGroups(Connection connection) {
+        mirror.onLoop(
+                GroupCalls.list().sendTo(connection::send).whenComplete((listing, failure) -> connection.close()),
+                listing -> {
+                    listing.groups().forEach(group -> {
+                        groups.add(group.groupId());
+                        if (group.protocolType().isEmpty()) {
+                            standalone.add(group.groupId());
+                        }
+                        SourceGroups.Unsupported.of(group).ifPresent(type -> unsupported.put(group.groupId(), type));
+                    });
+                    unlistedBrokers -= listing.error() == Errors.NONE ? 1 : 0;
+                    unreachable.remove(connection.node().id());
+                    brokerDone();
+                },
+                failure -> brokerFailed(connection.node().id(), failure));
+    }
+
+    private void brokerFailed(int id, Throwable failure) {
+        unreachable.put(id, Texts.reason(failure));
+        brokerDone();
+    }
+
+    private void brokerDone() {
+        if (--pendingBrokers == 0) {
+            List<String> shares = unsupported.keySet().stream()
+                    .filter(group -> unsupported.get(group) == SourceGroups.Unsupported.SHARE
+                            && mirror.config().syncs().groups().matches(group))
+                    .toList();
+            if (shares.isEmpty()) {
+                finish();
+            } else {
+                SourceGroupConfigs.read(source, new Flow(mirror.executor()), shares, Set.of())
+                        .thenAccept(found -> {
+                            deadLettering.addAll(found.deadLettering());
+                            mirror.executor().post(this::finish);
+                        });
+            }
+        }
+    }
+
+    private void finish() {
+        if (finished) {
+            return;
+        }
+        finished = true;
+
+        boolean groupsKnown = topics != null && unlistedBrokers == 0;
+        mirror.config().filters().forEach((key, patterns) -> {
+            switch (key) {
+                case GROUPS_INCLUDE, GROUPS_EXCLUDE ->
+                    match(key, patterns, groupsKnown ? groups : null, "source group");
+                case PROPERTIES_EXCLUDE ->
+                    match(
+                            key,
+                            patterns,
+                            new TreeSet<>(mirror.cluster().configs().names()),
+                            "topic config");
+                default -> match(key, patterns, topics, "source topic");
+            }
+        });
+        if (mirror.config().isSecured()
+                && topics != null
+                && topics.isEmpty()
+                && mirror.config().discovery() == null) {
+            warnings.add(StatusCode.NO_TOPIC_LISTED.of());
+        }
+        if (mirror.config().isSecured()
+                && groupsKnown
+                && groups.isEmpty()
+                && !mirror.config().syncs().groups().isEmpty()) {
+            warnings.add(StatusCode.NO_GROUP_LISTED.of());
+        }
+        List<Notice> withoutCut = cutProblems.stream()
+                .map(problem -> StatusCode.CUT_ABSENT
+                        .of()
+                        .with("reason", problem.text())
+                        .causedBy(List.of(problem)))
+                .toList();
+        SourceCheck check = new SourceCheck(
+                matches,
+                Stream.concat(warnings.stream(), withoutCut.stream())
+                        .map(Notice::text)
+                        .toList());
+        done.accept(new Result(
+                check,
+                warnings,
+                new TreeMap<>(unreachable),
+                Map.copyOf(denied),
+                aclsKnown,
+                Stream.concat(
+                                UnsupportedGroups.notices(
+                                        source.shares().isEnabled() ? Map.of() : unsupported,
+                                        mirror.config().syncs().groups())
+                                        .stream(),
+                                UnsupportedGroups.deadLetterQueues(deadLettering).stream())
+                        .toList(),
+                withoutCut,
+                List.copyOf(standalone)));
+    }
+
+    /** @param names null if the source has not listed them */
+    private void match(MirrorKey key, List<String> patterns, SortedSet<String> names, String subject) {
+        if (names == null) {
+            warnings.add(StatusCode.FILTER_NOT_CHECKED.of(key.key()));
+        }
+        List<String> defaults = PatternList.split(key.fallback());
+        for (String pattern : patterns) {
+            boolean matchesNothing = false;
+            if (names != null) {
+                List<String> found = names.stream()
+                        .filter(TopicSelector.of(List.of(pattern), List.of())::includes)
+                        .toList();
+                List<String> examples = found.stream().limit(EXAMPLES_MAX).toList();
+                matches.add(new PatternMatch(key.key(), pattern, found.size(), examples));
+                matchesNothing = found.isEmpty()
+                        && !defaults.contains(pattern)
+                        && !MirrorMakerFile.isStandardExclusion(key.key(), pattern);
+            }
+            PatternAdvice.warning(key.key(), pattern, matchesNothing, subject).ifPresent(warnings::add);
+        }
+    }
+}

@@ -1,0 +1,475 @@
+package io.kagami.mirror.inspect;
+
+import io.kagami.log.LogOptions.Tiering;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.config.MirrorConfig;
+import io.kagami.mirror.config.MirrorKey;
+import io.kagami.mirror.copy.start.ExistingTopicCheck;
+import io.kagami.mirror.copy.start.TopicStarter;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.failover.core.FailoverChoice;
+import io.kagami.mirror.loop.Windows;
+import io.kagami.mirror.operation.RejoinGate;
+import io.kagami.mirror.operation.TopicSelection;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.source.LocalSizes;
+import io.kagami.mirror.source.RemoteSizes;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceConfigs;
+import io.kagami.mirror.source.SourceOffsets;
+import io.kagami.mirror.source.SourceSizes;
+import io.kagami.mirror.source.TransactionalTopics;
+import io.kagami.mirror.status.Findings;
+import io.kagami.mirror.status.TruncationPreview;
+import io.kagami.mirror.sync.acls.AclGate;
+import io.kagami.mirror.sync.acls.AclPreview;
+import io.kagami.mirror.sync.configs.core.DestinationConfigs;
+import io.kagami.mirror.sync.configs.core.EffectiveConfigs;
+import io.kagami.mirror.sync.configs.core.Offloading;
+import io.kagami.mirror.sync.configs.core.RetentionRules;
+import io.kagami.mirror.sync.quotas.QuotaSync;
+import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.PlannedTopic;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.status.FindingKind;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.protocol.Errors;
+
+/** One plan: runs a start as a dry run, inspects the source, and reports what would be mirrored and what would fail. It changes nothing. Used on the mirror's loop only. */
+public final class StartPlan {
+    private static final String CREATE = "CREATE";
+    private static final String ADOPT = "ADOPT";
+    private static final String MIRRORED = "MIRRORED";
+    private static final String EXCLUDED = "EXCLUDED";
+    private static final String REFUSED = "REFUSED";
+    private static final int ESTIMATES_IN_FLIGHT = 8;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final TopicRequest request;
+    private final CompletableFuture<PlanClusterMirrorResponse> response;
+
+    /** Of its own, so that the plan leaves no notes in describe. */
+    private final TopicStarter starter;
+
+    private final SourceConfigs configs;
+    private final TopicSelector excluded;
+    private final List<String> words;
+    private final Map<String, TopicSelector> rules = new LinkedHashMap<>();
+    private final List<MirrorFinding> findings = new ArrayList<>();
+    private final SortedMap<String, PlannedTopic> topics = new TreeMap<>();
+    private ClusterMetadata metadata;
+
+    /** @throws Refused if a pattern is invalid */
+    public StartPlan(
+            MirrorContext mirror,
+            SourceCluster source,
+            ExistingTopicCheck.Previewer previewer,
+            TopicRequest request,
+            CompletableFuture<PlanClusterMirrorResponse> response) {
+        this.mirror = mirror;
+        this.source = source;
+        this.request = request;
+        this.response = response;
+        this.configs = new SourceConfigs(mirror, source);
+        this.starter = new TopicStarter(mirror, source, previewer, configs, AclGate.NONE, RejoinGate.NONE);
+        this.excluded = TopicSelection.selector(List.of(), request.exclude());
+        this.words = request.topics().isEmpty() && mirror.config().discovery() == null
+                ? List.of(TopicSelector.ALL)
+                : request.topics();
+        words.forEach(word -> rules.put("--topics " + word, TopicSelection.selector(List.of(word), List.of())));
+        mirror.config()
+                .filters()
+                .getOrDefault(MirrorKey.TOPICS_INCLUDE, List.of())
+                .forEach(pattern ->
+                        rules.put("topics.include " + pattern, TopicSelection.selector(List.of(pattern), List.of())));
+    }
+
+    /** Plans a mirror that does not exist. No leader runs it, so the logs of existing topics cannot be compared. */
+    public static void ofNewMirror(
+            MirrorContext mirror,
+            SourceCluster source,
+            TopicRequest request,
+            CompletableFuture<PlanClusterMirrorResponse> response) {
+        TruncationPreview impossible = TruncationPreview.failed(
+                "the mirror does not exist yet; create it without topics.include, then plan again");
+        new StartPlan(mirror, source, (topic, permits, memory, then) -> then.accept(impossible), request, response)
+                .begin();
+    }
+
+    /** The plan of a source that did not respond. */
+    public static PlanClusterMirrorResponse unreachable(MirrorConfig config, Throwable failure) {
+        Notice cause =
+                StatusCode.SOURCE_UNUSABLE.of(String.join(",", config.bootstrapServers()), Texts.reason(failure));
+        MirrorFinding finding = FindingKind.SOURCE.of(Severity.ERROR, cause);
+        return new PlanClusterMirrorResponse(
+                (short) 0, null, null, 0, 0, config.startPosition().toString(), List.of(), List.of(finding));
+    }
+
+    public void begin() {
+        List<String> named = new ArrayList<>(mirror.config().includedNames());
+        words.stream()
+                .filter(word -> TopicSelector.plainName(word) && !word.equals(TopicSelector.ALL))
+                .forEach(named::add);
+        source.allTopics(
+                named,
+                listed -> source.mirrors().refresh(() -> onTopics(listed)),
+                failure -> response.complete(unreachable(mirror.config(), failure)));
+    }
+
+    private void onTopics(ClusterMetadata listed) {
+        metadata = listed;
+        List<TopicResult> unresolved = new ArrayList<>();
+        Set<String> names = new TreeSet<>(starter.resolve(words, request.exclude(), metadata, unresolved));
+        unresolved.forEach(this::refused);
+        for (ClusterMetadata.Topic topic : metadata.topics().values()) {
+            String name = topic.name();
+            boolean discovered = mirror.config().discovery() != null
+                    && mirror.config().discovery().matches(name)
+                    && !topic.internal()
+                    && !isStopped(name);
+            if (discovered && topic.errorCode() == 0) {
+                names.add(name);
+            } else if (discovered
+                    && topic.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()
+                    && !words.contains(name)) {
+                add(
+                        Severity.ERROR,
+                        FindingKind.MISSING_ACL,
+                        name,
+                        StatusCode.TOPIC_DENIED.of("READ and DESCRIBE_CONFIGS"));
+            } else if (topic.errorCode() == 0 && !names.contains(name)) {
+                exclusion(topic).ifPresent(rule -> put(name, EXCLUDED, rule));
+            }
+        }
+        for (String copy : starter.ownCopies(names, words)) {
+            names.remove(copy);
+            put(copy, EXCLUDED, "copy of a destination topic");
+        }
+        Set<Permit> permits = EnumSet.of(Permit.DRY_RUN);
+        permits.addAll(request.permits());
+        starter.startAll(List.copyOf(names), metadata, permits, results -> {
+            results.stream().sorted(Comparator.comparing(TopicResult::topic)).forEach(this::onResult);
+            new SourceInspection(mirror, source, names::contains, this::onInspected).start();
+        });
+    }
+
+    private boolean isStopped(String topic) {
+        return mirror.cluster()
+                .topic(topic)
+                .filter(local -> local.role().isStopped())
+                .isPresent();
+    }
+
+    /** Empty if no pattern selects the topic in the first place. */
+    private Optional<String> exclusion(ClusterMetadata.Topic topic) {
+        String name = topic.name();
+        return rule(name).map(selected -> {
+            if (topic.internal()) {
+                return "internal topic";
+            }
+            if (mirror.config().exclude().excludedBy(name) != null) {
+                return "topics.exclude " + mirror.config().exclude().excludedBy(name);
+            }
+            if (excluded.excludedBy(name) != null) {
+                return "--exclude " + excluded.excludedBy(name);
+            }
+            return isStopped(name) ? "failed over; start it by its name" : null;
+        });
+    }
+
+    private Optional<String> rule(String topic) {
+        return rules.entrySet().stream()
+                .filter(rule -> rule.getValue().includes(topic))
+                .map(Map.Entry::getKey)
+                .findFirst();
+    }
+
+    private void onResult(TopicResult result) {
+        String name = result.topic();
+        Optional<LocalTopic> local = mirror.cluster().topic(name);
+        boolean active =
+                local.filter(topic -> topic.role().isMirroredBy(mirror.name())).isPresent();
+        // Only a command fails for a paused topic; discovery leaves it alone.
+        boolean refused = result.errorCode() != 0 && !(active && words.isEmpty());
+        put(
+                name,
+                refused ? REFUSED : active ? MIRRORED : local.isPresent() ? ADOPT : CREATE,
+                rule(name).orElse(""));
+        if (refused) {
+            refused(result);
+        } else if (local.isPresent() && !active) {
+            add(Severity.WARNING, FindingKind.EXISTING_TOPIC, name, preview(result));
+        } else if (local.isEmpty() && !mirror.config().startPosition().isEarliest()) {
+            add(Severity.WARNING, FindingKind.START_POSITION, name, preview(result));
+        }
+    }
+
+    private static Notice preview(TopicResult result) {
+        return StatusCode.TOPIC_PREVIEW.of(result.errorMessage()).causedBy(result.causes());
+    }
+
+    private void refused(TopicResult result) {
+        Errors error = Errors.forCode(result.errorCode());
+        boolean clash = error == Errors.INCONSISTENT_TOPIC_ID
+                || error == Errors.INVALID_TOPIC_EXCEPTION
+                || result.errorCode() == MirrorError.TOPIC_ALREADY_IN_CLUSTER_MIRROR.code();
+        FindingKind kind =
+                switch (error) {
+                    case TOPIC_AUTHORIZATION_FAILED -> FindingKind.MISSING_ACL;
+                    case UNKNOWN_TOPIC_OR_PARTITION -> FindingKind.NO_MATCH;
+                    default -> clash ? FindingKind.NAME_CLASH : FindingKind.REFUSED;
+                };
+        findings.add(Findings.refused(Severity.ERROR, kind, result));
+    }
+
+    private void onInspected(SourceInspection.Result inspected) {
+        inspected.unreachable().forEach((id, reason) -> {
+            Notice unreachable = StatusCode.BROKER_UNREACHABLE.of(reason).with("broker", id);
+            add(Severity.ERROR, FindingKind.UNREACHABLE_BROKER, null, unreachable);
+        });
+        for (String topic : inspected.denied().getOrDefault(AclOperation.READ, List.of())) {
+            add(Severity.ERROR, FindingKind.MISSING_ACL, topic, StatusCode.TOPIC_DENIED.of(AclOperation.READ));
+            put(topic, REFUSED, rule(topic).orElse(""));
+        }
+        if (!inspected.aclsKnown() && mirror.config().isSecured()) {
+            add(Severity.UNKNOWN, FindingKind.MISSING_ACL, null, StatusCode.READ_NOT_CHECKED.of());
+        }
+        inspected.warnings().forEach(warning -> add(Severity.WARNING, FindingKind.FILTER, null, warning));
+        inspected.unsupportedGroups().forEach(groups -> add(Severity.WARNING, FindingKind.GROUPS, null, groups));
+        inspected.cutProblems().forEach(problem -> add(Severity.WARNING, FindingKind.CUT, null, problem));
+        List<String> started = withAction(CREATE, ADOPT, MIRRORED);
+        if (started.isEmpty() && findings.stream().noneMatch(finding -> finding.severity() == Severity.ERROR)) {
+            add(Severity.ERROR, FindingKind.NO_MATCH, null, StatusCode.NOTHING_TO_MIRROR.of());
+        }
+        compareConfigs(started);
+        checkReplicas(started);
+        List<Integer> reachable = metadata.nodes().keySet().stream()
+                .filter(id -> !inspected.unreachable().containsKey(id))
+                .toList();
+        recommendFailover(
+                inspected.standaloneGroups(),
+                started,
+                () -> checkAclsAndQuotas(
+                        started,
+                        () -> recommendCut(
+                                started,
+                                reachable,
+                                () -> SourceSizes.read(
+                                        source,
+                                        reachable,
+                                        withAction(CREATE).stream()
+                                                .map(metadata.topics()::get)
+                                                .toList(),
+                                        local -> RemoteSizes.add(source, configs, local, this::estimateLocalSizes)))));
+    }
+
+    private void recommendFailover(List<String> standaloneGroups, List<String> started, Runnable then) {
+        FailoverChoice stored = mirror.config().failover();
+        if (stored.mode() == null && mirror.config().keepsCut()) {
+            add(Severity.WARNING, FindingKind.MIRROR_CONFIG, null, StatusCode.CUT_NOT_CHOSEN.of());
+        }
+        if (stored.offsetGap() != null || standaloneGroups.isEmpty() || started.isEmpty()) {
+            then.run();
+            return;
+        }
+        Set<PartitionName> partitions = started.stream()
+                .flatMap(topic -> metadata.topics().get(topic).partitions().stream()
+                        .map(each -> new PartitionName(topic, each.partition())))
+                .collect(Collectors.toSet());
+        // A group that is not synced or cannot be read counts too, because it may consume these topics.
+        Set<String> readers = new TreeSet<>(standaloneGroups);
+        Runnable recommend = () -> {
+            if (!readers.isEmpty()) {
+                add(
+                        Severity.WARNING,
+                        FindingKind.MIRROR_CONFIG,
+                        null,
+                        StatusCode.OFFSET_GAP_RECOMMENDED.of(
+                                Texts.some(readers.stream().map(Printable::of).toList())));
+            }
+            then.run();
+        };
+        mirror.onLoop(
+                SourceOffsets.readNamed(mirror, source, readers, partitions, (group, committed, pending) -> {
+                    if (committed.isEmpty() && pending.isEmpty()) {
+                        readers.remove(group);
+                    }
+                }),
+                denied -> recommend.run(),
+                incomplete -> recommend.run());
+    }
+
+    private void recommendCut(List<String> started, List<Integer> reachable, Runnable then) {
+        if (mirror.config().keepsCut()) {
+            then.run();
+            return;
+        }
+        List<TopicPartition> partitions = started.stream()
+                .flatMap(topic -> metadata.topics().get(topic).partitions().stream()
+                        .filter(partition -> reachable.contains(partition.leader()))
+                        .map(partition -> new TopicPartition(topic, partition.partition())))
+                .toList();
+        TransactionalTopics.read(source, partitions, found -> {
+            if (!found.names().isEmpty()) {
+                add(Severity.WARNING, FindingKind.CUT, null, StatusCode.CUT_RECOMMENDED.of(Texts.some(found.names())));
+            } else {
+                found.problem()
+                        .ifPresent(problem -> add(
+                                Severity.UNKNOWN, FindingKind.CUT, null, StatusCode.CUT_PRODUCERS_UNKNOWN.of(problem)));
+            }
+            then.run();
+        });
+    }
+
+    /** Topics with the same difference share a finding. */
+    private void compareConfigs(List<String> started) {
+        boolean acceptsAll = mirror.config().syncs().destructiveConfigs();
+        Findings differences = new Findings();
+        for (String topic : started) {
+            EffectiveConfigs wanted = configs.last(topic).orElse(null);
+            if (configs.isDenied(topic)) {
+                add(Severity.WARNING, FindingKind.MISSING_ACL, topic, StatusCode.CONFIGS_WOULD_NOT_SYNC.of());
+            } else if (wanted == null) {
+                add(Severity.UNKNOWN, FindingKind.CONFIG, topic, StatusCode.CONFIGS_NOT_RETURNED.of());
+            } else {
+                boolean accepted = acceptsAll || mirror.cluster().topic(topic).isEmpty();
+                mirror.destinationConfigs(mirror.cluster().configs().overrides(topic))
+                        .synced(wanted, accepted)
+                        .differences(wanted, accepted, StatusCode.CONFIG_WOULD_BE_HELD::of)
+                        .forEach(notice -> differences.add(notice, topic));
+            }
+        }
+        findings.addAll(differences.as(Severity.WARNING, FindingKind.CONFIG));
+    }
+
+    private void checkReplicas(List<String> started) {
+        Findings withoutSpare = new Findings();
+        for (String topic : started) {
+            DestinationConfigs now =
+                    mirror.destinationConfigs(mirror.cluster().configs().overrides(topic));
+            DestinationConfigs synced =
+                    configs.last(topic).map(wanted -> now.synced(wanted, true)).orElse(now);
+            if (mirror.cluster().lacksSpareReplica(topic, synced.overrides())) {
+                withoutSpare.add(StatusCode.NO_SPARE_REPLICA.of(), topic);
+            }
+        }
+        findings.addAll(withoutSpare.as(Severity.WARNING, FindingKind.REPLICAS));
+    }
+
+    private void checkAclsAndQuotas(List<String> started, Runnable then) {
+        new AclPreview(mirror, source, started)
+                .run(found -> QuotaSync.preview(mirror, source, ofQuotas -> {
+                    findings.addAll(found);
+                    findings.addAll(ofQuotas);
+                    then.run();
+                }));
+    }
+
+    private void estimateLocalSizes(SourceSizes.Sizes sizes) {
+        Map<String, Long> localBytes = new HashMap<>();
+        Map<Tiering, Map<String, Long>> alike = new LinkedHashMap<>();
+        for (String topic : withAction(CREATE)) {
+            Tiering tiering = tiering(topic);
+            if (tiering.enabled() && sizes.bytes().containsKey(topic)) {
+                alike.computeIfAbsent(tiering, first -> new HashMap<>())
+                        .put(topic, sizes.bytes().get(topic));
+            } else if (tiering.enabled()) {
+                localBytes.put(topic, -1L);
+            }
+        }
+        Windows.run(
+                List.copyOf(alike.keySet()),
+                ESTIMATES_IN_FLIGHT,
+                (tiering, next) -> new LocalSizes(source, tiering)
+                        .read(alike.get(tiering), mirror.executor().nowMs(), found -> {
+                            localBytes.putAll(found);
+                            next.run();
+                        }),
+                () -> respond(sizes, localBytes));
+    }
+
+    /** Of a topic that would be created. */
+    private Tiering tiering(String topic) {
+        Optional<EffectiveConfigs> read = configs.last(topic);
+        DestinationConfigs blank = mirror.destinationConfigs(Map.of());
+        Map<String, String> overrides =
+                new HashMap<>(read.map(wanted -> blank.synced(wanted, true).overrides())
+                        .orElseGet(() -> RetentionRules.placeholders(blank)));
+        overrides.putAll(mirror.offloadOverrides(topic, overrides, read));
+        return Offloading.of(mirror.destinationConfigs(overrides)::value);
+    }
+
+    private void respond(SourceSizes.Sizes sizes, Map<String, Long> localBytes) {
+        if (sizes.problem() != null) {
+            add(Severity.UNKNOWN, FindingKind.DISK, null, StatusCode.SIZE_UNKNOWN.of(sizes.problem()));
+        }
+        if (!sizes.estimated().isEmpty()) {
+            add(Severity.WARNING, FindingKind.DISK, null, StatusCode.SIZE_ESTIMATED.of(Texts.some(sizes.estimated())));
+        }
+        List<PlannedTopic> sized = topics.values().stream()
+                .map(topic -> new PlannedTopic(
+                        topic.topic(),
+                        topic.action(),
+                        topic.partitions(),
+                        sizes.bytes().getOrDefault(topic.topic(), -1L),
+                        topic.detail(),
+                        localBytes.get(topic.topic())))
+                .toList();
+        response.complete(new PlanClusterMirrorResponse(
+                (short) 0,
+                null,
+                Objects.requireNonNullElse(metadata.clusterId(), ""),
+                metadata.nodes().size(),
+                mirror.cluster().replicationFactor(),
+                mirror.config().startPosition().toString(),
+                sized,
+                findings));
+    }
+
+    private List<String> withAction(String... actions) {
+        return topics.values().stream()
+                .filter(topic -> List.of(actions).contains(topic.action()))
+                .map(PlannedTopic::topic)
+                .toList();
+    }
+
+    private void put(String topic, String action, String detail) {
+        topics.put(
+                topic,
+                new PlannedTopic(
+                        topic, action, metadata.topics().get(topic).partitions().size(), -1, detail));
+    }
+
+    private void add(Severity severity, FindingKind kind, String topic, Notice notice) {
+        findings.add(kind.of(severity, topic, notice));
+    }
+}

@@ -1,0 +1,96 @@
+package io.kagami.mirror.push.coordinator;
+
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.operation.Operation;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LocalPushes.PushedTopic;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.core.TargetConfigs;
+import io.kagami.mirror.source.SourceSizes;
+import io.kagami.mirror.status.PushStatus;
+import io.kagami.mirror.sync.configs.core.DestinationConfigs;
+import io.kagami.mirror.sync.configs.core.RetentionRules;
+import io.kagami.mirror.sync.configs.core.SourcePolicy;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.config.TopicConfig;
+
+/** Finds the records that the target would delete under the configs of a handover. Used on the mirror's loop only. */
+record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic) {
+    private boolean isAccepted() {
+        return operation.request().selection().permits().contains(Permit.ACCEPT_CONFIG);
+    }
+
+    Optional<Notice> obstacle() {
+        DestinationConfigs local = peers.localConfigs(topic.name());
+        return acceptable().filter(cause -> !isAccepted()).or(() -> PushResults.naming(
+                        StatusCode.HANDOVER_DELETES,
+                        topic.push().target().configs().shorterRetention(local))
+                .findAny());
+    }
+
+    /** The obstacle that {@code --accept-config} overrides. */
+    private Optional<Notice> acceptable() {
+        TargetConfigs original = topic.push().target().configs();
+        DestinationConfigs local = peers.localConfigs(topic.name());
+        if (local.value(TopicConfig.CLEANUP_POLICY_CONFIG).isEmpty()) {
+            // The target would be left without a policy too.
+            Optional<Notice> suspension = SourcePolicy.suspension(local);
+            if (suspension.isPresent()) {
+                return suspension;
+            }
+        }
+        Map<String, String> destructive = original.destructiveChanges(local);
+        boolean hasHistory = topic.push().partitions().stream()
+                .anyMatch(partition -> partition.origin().startOffset() > 0);
+        // A hold has kept the replaced policy from running here, and nothing would keep it from running there.
+        boolean revivesPolicy =
+                SourcePolicy.isReplaced(local) && destructive.containsKey(TopicConfig.CLEANUP_POLICY_CONFIG);
+        return (hasHistory || revivesPolicy) && !destructive.isEmpty()
+                ? Optional.of(StatusCode.HANDOVER_SHORTENS_RETENTION.of(TargetConfigs.describe(destructive)))
+                : Optional.empty();
+    }
+
+    /** Counts what {@code --accept-config} lets the target remove. All of its offsets below this cluster's log count, because they are not read. */
+    CompletableFuture<Optional<Notice>> removals(List<PushStatus> statuses) {
+        if (!isAccepted() || acceptable().isEmpty()) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        Map<MirrorPartition, Long> starts = new LinkedHashMap<>();
+        statuses.forEach(status -> starts.put(status.id(), 0L));
+        long older = statuses.stream()
+                .map(PushStatus::description)
+                .mapToLong(part -> Math.max(0, part.destinationStartOffset() - Math.max(0, part.sourceStartOffset())))
+                .sum();
+        CompletableFuture<Notice> counted = new CompletableFuture<>();
+        new PartitionLeaders(peers.mirror(), peers.nodes())
+                .countRemovals(
+                        starts,
+                        RetentionRules.cleaningValues(peers.localConfigs(topic.name())),
+                        count -> counted.complete(StatusCode.ACCEPT_REMOVES_AT_MOST.of(older + count.records())),
+                        reason -> counted.complete(StatusCode.ACCEPT_NOT_COUNTED.of(reason)));
+        return counted.thenApply(Optional::of);
+    }
+
+    /** Fails if a partition of a compacted topic is above its size limit on the target. */
+    CompletableFuture<Void> checkSizes() {
+        OptionalLong limit = topic.push().target().configs().sizeLimit(peers.localConfigs(topic.name()));
+        if (limit.isEmpty() || isAccepted()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return SourceSizes.ofPartitions(peers.client().cluster(), topic.name())
+                .thenAccept(sizes -> sizes.forEach((partition, bytes) -> {
+                    if (bytes > limit.getAsLong()) {
+                        throw new Halt(
+                                StatusCode.PUSH_EXCEEDS_RETENTION.of(partition.partition(), bytes, limit.getAsLong()));
+                    }
+                }));
+    }
+}

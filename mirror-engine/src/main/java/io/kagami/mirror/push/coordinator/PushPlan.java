@@ -1,0 +1,529 @@
+package io.kagami.mirror.push.coordinator;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.peer.PushCalls;
+import io.kagami.mirror.peer.PushCalls.HistoryStep;
+import io.kagami.mirror.peer.PushCalls.Survey;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalPushes;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.coordinator.TargetReaders.Readers;
+import io.kagami.mirror.push.coordinator.TargetTopics.Template;
+import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
+import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.push.core.PushCost;
+import io.kagami.mirror.push.core.PushProgress;
+import io.kagami.mirror.push.core.TargetConfigs;
+import io.kagami.mirror.push.core.TargetMemory.GroupPartition;
+import io.kagami.mirror.push.core.TargetMemory.Recreation;
+import io.kagami.mirror.push.core.TargetMemory.SavedOffset;
+import io.kagami.mirror.push.core.TargetMemory.SeenOffset;
+import io.kagami.mirror.source.TargetClient;
+import io.kagami.mirror.status.TargetLog;
+import io.kagami.mirror.sync.configs.core.DestinationConfigs;
+import io.kagami.mirror.sync.configs.core.HeldRecords;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.protocol.Errors;
+
+/** What the push of one topic would do, and why it cannot. Making it changes nothing. Used on the mirror's loop only. */
+final class PushPlan {
+    /** How long the target's end offsets must stand still. */
+    private static final long QUIET_MS = 2_000;
+
+    private static final List<AclOperation> ALWAYS_NEEDED =
+            List.of(AclOperation.READ, AclOperation.WRITE, AclOperation.DESCRIBE_CONFIGS, AclOperation.ALTER_CONFIGS);
+
+    private final PushPeers peers;
+    private final LocalTopic local;
+    private final Topic target;
+    private final boolean mayRecreate;
+    private final boolean acceptsConfigs;
+
+    /** The topic's last push, if it had this target topic. */
+    private final Optional<Push> earlier;
+
+    /** What an interrupted recreation has saved of the topic that it has deleted. */
+    private final Optional<Recreation> interrupted;
+
+    private final Set<AclOperation> needed = EnumSet.copyOf(ALWAYS_NEEDED);
+    private final List<Notice> refusals = new ArrayList<>();
+    private final List<Notice> notices = new ArrayList<>();
+    private Template template;
+    /** As the target has described them, or null for a new topic. */
+    private TargetConfigs described;
+
+    private Readers readers = Readers.NONE;
+    private List<TargetLog> logs = List.of();
+    private List<Survey> surveys;
+    private boolean continues;
+    private boolean recreates;
+    private Recreation saved;
+
+    private PushPlan(PushPeers peers, LocalTopic local, Topic target, boolean mayRecreate, boolean acceptsConfigs) {
+        this.peers = peers;
+        this.local = local;
+        this.target = target;
+        this.mayRecreate = mayRecreate;
+        this.acceptsConfigs = acceptsConfigs;
+        this.earlier = peers.mirror()
+                .pushes()
+                .find(local.name())
+                .map(LocalPushes.PushedTopic::push)
+                .filter(push -> push.target().topicId().equals(target.id()));
+        this.interrupted = Optional.ofNullable(peers.memory(local.name()).recreation())
+                .filter(saved -> Objects.equals(
+                                saved.clusterId(), peers.client().cluster().pinned())
+                        && !saved.topicId().equals(target.id()));
+    }
+
+    static CompletableFuture<PushPlan> of(
+            PushPeers peers,
+            LocalTopic local,
+            Topic target,
+            boolean mayRecreate,
+            boolean acceptsConfigs,
+            OriginCheck origin) {
+        PushPlan plan = new PushPlan(peers, local, target, mayRecreate, acceptsConfigs);
+        return plan.inspect()
+                .thenCompose(inspected -> plan.checkOrigin(origin))
+                .thenCompose(checked -> peers.topics().mayWriteMarkers(local.name()))
+                .thenApply(markers -> {
+                    List<AclOperation> missing = plan.needed.stream()
+                            .filter(operation -> !target.allows(operation))
+                            .toList();
+                    if (!missing.isEmpty()) {
+                        plan.refusals.add(TargetClient.denied(missing, local.name()));
+                    }
+                    if (!markers) {
+                        plan.refusals.add(TargetClient.markersDenied());
+                    }
+                    return plan;
+                });
+    }
+
+    private CompletableFuture<Void> inspect() {
+        if (target.exists() && target.id().equals(Uuid.ZERO_UUID)) {
+            refusals.add(StatusCode.PUSH_UNSUPPORTED.of("the topic has no ID; raise inter.broker.protocol.version"));
+        } else if (target.partitions() > local.partitions()) {
+            refusals.add(StatusCode.PUSH_MORE_PARTITIONS.of(target.partitions(), local.partitions()));
+        } else if (target.allows(AclOperation.READ) && target.allows(AclOperation.DESCRIBE_CONFIGS)) {
+            return (target.exists() ? inspectExisting() : inspectNew())
+                    .thenRun(this::addCosts)
+                    .thenCompose(costed -> inspectGroups())
+                    .exceptionally(failure -> {
+                        if (!(Causes.of(failure) instanceof Halt halt)) {
+                            throw new CompletionException(Causes.of(failure));
+                        }
+                        refusals.add(halt.notice());
+                        return null;
+                    });
+        }
+        return completedFuture(null);
+    }
+
+    /** The refusal of an unrelated topic replaces all other findings, whose remedies would prepare its deletion. */
+    private CompletableFuture<Void> checkOrigin(OriginCheck origin) {
+        CompletableFuture<Optional<Notice>> found = mayBeUnrelated()
+                ? origin.ofConflict(target.id(), isRefused() && !mayRecreate)
+                : completedFuture(origin.notice());
+        return found.thenAccept(finding -> finding.ifPresent(notice -> {
+            if (notice.is(StatusCode.PUSH_OTHER_TOPIC)) {
+                refusals.clear();
+                notices.clear();
+                needed.clear();
+                refusals.add(notice);
+            } else {
+                notices.add(0, notice);
+            }
+        }));
+    }
+
+    /** Whether the target's topic is in use, and neither a push nor equal records show that it is a copy. All its records may have expired. */
+    private boolean mayBeUnrelated() {
+        boolean unproven = logs.stream().anyMatch(log -> log.endOffset() > 0)
+                && (!continues || logs.stream().allMatch(TargetLog::isEmpty));
+        return earlier.isEmpty()
+                && interrupted.isEmpty()
+                && (unproven || recreates || target.partitions() > local.partitions());
+    }
+
+    private CompletableFuture<Void> inspectNew() {
+        return peers.topics().template(target, local.partitions()).thenCompose(found -> {
+            Template defaults = found.orElseThrow(() -> new Refused(
+                    Errors.TOPIC_ALREADY_EXISTS.code(), "the topic is being created or deleted on the target"));
+            // Kafka's own default is one replica.
+            int replicas = Math.max(
+                    defaults.replicas(),
+                    Math.min(
+                            peers.mirror().cluster().replicationFactor(),
+                            target.brokers().size()));
+            template = orSaved(
+                    replicas,
+                    interrupted.isPresent()
+                            ? defaults.configs()
+                            : defaults.configs().forNewTopic(peers.localConfigs(local.name())));
+            Map<String, String> overrides = template.configs().overrides();
+            notices.add(StatusCode.PUSH_CREATES
+                    .of(local.partitions(), template.replicas())
+                    .with("configs", overrides.isEmpty() ? null : TargetConfigs.describe(overrides)));
+            Map<String, String> excluded = template.configs().excludedOverrides(peers.localConfigs(local.name()));
+            if (!excluded.isEmpty()) {
+                notices.add(StatusCode.PUSH_EXCLUDED_CONFIGS.of(TargetConfigs.describe(excluded)));
+            }
+            requireBrokers();
+            return survey();
+        });
+    }
+
+    private Template orSaved(int replicas, TargetConfigs configs) {
+        return interrupted
+                .map(saved -> new Template(saved.replicas(), configs.withMissing(saved.overrides())))
+                .orElse(new Template(replicas, configs));
+    }
+
+    private CompletableFuture<Void> inspectExisting() {
+        return peers.topics()
+                .configs(local.name(), target.controller())
+                .thenCompose(configs -> {
+                    // A push that has not restored the configs still knows the real ones.
+                    DestinationConfigs own = peers.localConfigs(local.name());
+                    described = configs;
+                    template = orSaved(
+                            target.replicas(),
+                            earlier.filter(push -> push.isActive() || configs.areOfPush(own))
+                                    .map(push -> configs.withoutPush(push.configBaseline(), own))
+                                    .orElse(configs));
+                    return peers.logsOf(target);
+                })
+                .thenCompose(first -> {
+                    logs = first;
+                    return peers.flow().delay(QUIET_MS);
+                })
+                .thenCompose(later -> requireQuiet())
+                .thenCompose(quiet -> {
+                    List<Notice> failures = earlier.flatMap(Push::divergence).or(() -> taken(target)).stream()
+                            .toList();
+                    return failures.isEmpty()
+                            ? survey().thenCompose(surveyed -> obstaclesWithHistory())
+                                    .thenCompose(this::decide)
+                            : decide(failures);
+                });
+    }
+
+    /** Names a topic that another client has created with fewer replicas than planned. */
+    Optional<Notice> taken(Topic found) {
+        return found.replicas() < template.replicas()
+                ? Optional.of(StatusCode.PUSH_TOPIC_TAKEN.of(
+                        template.replicas(),
+                        TargetConfigs.describe(template.configs().overrides())))
+                : Optional.empty();
+    }
+
+    private CompletableFuture<Void> inspectGroups() {
+        if (isRefused()) {
+            return completedFuture(null);
+        }
+        return (target.exists() ? peers.readers().of(target) : completedFuture(Readers.NONE)).thenCompose(found -> {
+            readers = found;
+            PushResults.naming(StatusCode.PUSH_ACTIVE_CONSUMERS, found.active()).forEach(notices::add);
+            if (!recreates && interrupted.isEmpty()) {
+                return completedFuture(null);
+            }
+            Map<GroupPartition, SavedOffset> offsets =
+                    interrupted.map(Recreation::offsets).orElse(found.offsets());
+            return DroppedOffsets.preview(peers, offsets, found).thenAccept(notices::addAll);
+        });
+    }
+
+    /** Fails if a transaction is open, or another producer has written since the logs were read. */
+    CompletableFuture<Void> requireQuiet() {
+        boolean pushing = peers.mirror()
+                .pushed(local.name())
+                .filter(topic -> topic.push().writes())
+                .isPresent();
+        return peers.logsOf(target).thenAccept(now -> {
+            Set<Integer> partitions = new TreeSet<>();
+            Set<Long> writers = new TreeSet<>();
+            for (int number = 0; number < now.size(); number++) {
+                TargetLog before = logs.get(number);
+                List<Long> active = foreign(now.get(number))
+                        .filter(producer ->
+                                producer.inTransaction() || !before.producers().contains(producer))
+                        .map(TargetLog.Producer::id)
+                        .toList();
+                if (!active.isEmpty() || (!pushing && now.get(number).endOffset() != before.endOffset())) {
+                    partitions.add(number);
+                    writers.addAll(active);
+                }
+            }
+            if (!partitions.isEmpty()) {
+                throw new Halt(StatusCode.PUSH_ACTIVE_WRITERS
+                        .of(Texts.named(partitions, String::valueOf))
+                        .with("producers", writers.isEmpty() ? null : Texts.named(writers, String::valueOf)));
+            }
+        });
+    }
+
+    private Stream<TargetLog.Producer> foreign(TargetLog log) {
+        return log.producers().stream()
+                .filter(producer -> earlier.filter(push -> push.target().producerId() == producer.id())
+                        .isEmpty());
+    }
+
+    PushCalls.Target partition(TargetLog log) {
+        return new PushCalls.Target(
+                target.id(), log, template.configs().isCompacted(), target.allows(AclOperation.DELETE));
+    }
+
+    private CompletableFuture<Void> survey() {
+        return peers.flow()
+                .each(peers.mirror().partitionsOf(local), PushPeers.PARTITIONS_AT_ONCE, id -> {
+                    TargetLog log =
+                            recreates || id.partition() >= logs.size() ? TargetLog.NEW : logs.get(id.partition());
+                    return peers.atLeader(id, leader -> leader.survey(id, partition(log)));
+                })
+                .thenAccept(found -> surveys = found);
+    }
+
+    private List<Integer> partitionsWhere(Predicate<Survey> test) {
+        return IntStream.range(0, surveys.size())
+                .filter(number -> test.test(surveys.get(number)))
+                .boxed()
+                .toList();
+    }
+
+    /** The first of each kind, for all its partitions. */
+    private List<Notice> obstacles() {
+        Map<String, Notice> first = new TreeMap<>();
+        surveys.stream()
+                .map(Survey::obstacle)
+                .filter(Objects::nonNull)
+                .forEach(obstacle -> first.putIfAbsent(obstacle.code(), obstacle));
+        return first.values().stream()
+                .map(obstacle -> {
+                    List<Integer> numbers = partitionsWhere(survey -> survey.obstacle() != null
+                            && survey.obstacle().code().equals(obstacle.code()));
+                    return obstacle.values().containsKey("partitions")
+                            ? obstacle.with("partitions", Texts.named(numbers, String::valueOf))
+                            : obstacle.with(Notice.SUBJECTS, "partition " + numbers.get(0));
+                })
+                .toList();
+    }
+
+    /**
+     * A survey compares only the ends of the logs, so it misses what the target has compacted by mistake. Finding that reads the whole topic, which
+     * is worthwhile if records are held, or if the operator has asked for a recreate.
+     */
+    private CompletableFuture<List<Notice>> obstaclesWithHistory() {
+        List<Notice> obstacles = obstacles();
+        boolean suspect = mayRecreate
+                || HeldRecords.marked(peers.localConfigs(local.name())).any();
+        if (!obstacles.isEmpty()
+                || !suspect
+                || peers.mirror().compacted(local.name())
+                || !peers.mirror().cluster().supports(Feature.LAST_COPY)) {
+            return completedFuture(obstacles);
+        }
+        List<MirrorPartition> ids = peers.mirror().partitionsOf(local).subList(0, logs.size());
+        return peers.flow()
+                .each(ids, PushPeers.PARTITIONS_AT_ONCE, this::compareHistory)
+                .thenApply(
+                        all -> all.stream().flatMap(Optional::stream).limit(1).toList());
+    }
+
+    private CompletableFuture<Optional<Notice>> compareHistory(MirrorPartition id) {
+        TargetLog log = logs.get(id.partition());
+        return peers.flow()
+                .iterate(
+                        new HistoryStep(log.startOffset(), null),
+                        step -> step.difference() != null || step.nextOffset() >= log.endOffset(),
+                        step -> peers.flow()
+                                .retry(
+                                        PushPeers.RETRY_MS,
+                                        () -> peers.atLeader(
+                                                id,
+                                                leader ->
+                                                        leader.compareHistory(id, partition(log), step.nextOffset()))))
+                .thenApply(last -> Optional.ofNullable(last.difference())
+                        .map(found -> found.with(Notice.SUBJECTS, "partition " + id.partition())));
+    }
+
+    private CompletableFuture<Void> decide(List<Notice> obstacles) {
+        if (obstacles.isEmpty()) {
+            return keep();
+        }
+        List<PushProgress> known =
+                surveys != null ? starts() : earlier.map(Push::partitions).orElse(List.of());
+        return new TailWriters(peers, local, target.id()).find(logs, known).thenCompose(writers -> {
+            PushResults.naming(StatusCode.PUSH_RECENT_WRITERS, List.copyOf(writers.tailSet(0L)))
+                    .forEach(notices::add);
+            if (writers.contains(-1L)) {
+                notices.add(StatusCode.PUSH_RECENT_PLAIN_WRITERS.of());
+            }
+            if (mayRecreate) {
+                return recreate(obstacles.get(0));
+            }
+            refusals.addAll(obstacles);
+            return completedFuture(null);
+        });
+    }
+
+    private CompletableFuture<Void> keep() {
+        continues = true;
+        PushResults.naming(StatusCode.PUSH_HISTORY_DELETED, partitionsWhere(Survey::lacksHistory))
+                .forEach(notices::add);
+        if (target.partitions() < local.partitions()) {
+            needed.add(AclOperation.ALTER);
+            notices.add(StatusCode.PUSH_ADDS_PARTITIONS.of(target.partitions(), local.partitions()));
+        }
+        return completedFuture(null);
+    }
+
+    private CompletableFuture<Void> recreate(Notice reason) {
+        recreates = true;
+        needed.add(AclOperation.DELETE);
+        notices.add(StatusCode.PUSH_RECREATES.of(reason.cause()));
+        requireBrokers();
+        // Nothing is deleted unless the target permits a creation, and accepts the configs that the push needs.
+        return peers.topics()
+                .template(target, local.partitions())
+                .thenCompose(mayCreate -> peers.topics()
+                        .alter(local.name(), template.configs().forPush(peers.localConfigs(local.name())), true))
+                .thenCompose(valid -> survey());
+    }
+
+    private void requireBrokers() {
+        if (template.replicas() > target.brokers().size()) {
+            throw new Refused(
+                    Errors.INVALID_REPLICATION_FACTOR.code(),
+                    "the topic cannot be recreated with " + template.replicas()
+                            + " replicas; start the target's missing brokers");
+        }
+    }
+
+    private void addCosts() {
+        if (template.configs().hasOldFormat()) {
+            refusals.add(StatusCode.PUSH_UNSUPPORTED.of("raise the topic's message.format.version"));
+        }
+        if (!refusals.isEmpty()) {
+            return;
+        }
+        IntStream.range(0, surveys.size())
+                .mapToObj(number -> surveys.get(number).cost().refusal(number))
+                .flatMap(Optional::stream)
+                .findFirst()
+                .ifPresent(refusals::add);
+        template.configs().sizeLimit(peers.localConfigs(local.name())).ifPresent(limit -> IntStream.range(
+                        0, surveys.size())
+                .mapToObj(number -> surveys.get(number).cost().excess(number, limit))
+                .flatMap(Optional::stream)
+                .findFirst()
+                .ifPresent((acceptsConfigs ? notices : refusals)::add));
+        PushCost cost = surveys.stream().map(Survey::cost).reduce(PushCost.NONE, PushCost::plus);
+        notices.addAll(cost.notices(local.partitions()));
+        if (cost.leading() > 0) {
+            needed.add(AclOperation.DELETE);
+        }
+        Map<String, String> changes = template.configs().forPush(peers.localConfigs(local.name()));
+        if (!changes.isEmpty()) {
+            notices.add(StatusCode.PUSH_CONFIGS.of(TargetConfigs.describe(changes)));
+        }
+    }
+
+    boolean isRefused() {
+        return !refusals.isEmpty();
+    }
+
+    boolean recreates() {
+        return recreates;
+    }
+
+    /** Whether the target's topic can be used as it is. */
+    boolean isReady() {
+        return !recreates && interrupted.isEmpty() && target.partitions() == local.partitions();
+    }
+
+    Topic target() {
+        return target;
+    }
+
+    Template template() {
+        return template;
+    }
+
+    /** A push that continues an earlier one keeps what that has seen, so that a change since then still wins. */
+    SeenOffset seen(GroupPartition key, long offset) {
+        return earlier.map(push -> push.memory().offsets())
+                .map(offsets -> offsets.get(key))
+                .orElse(SeenOffset.beforePush(offset, logs.get(key.partition()).endOffset()));
+    }
+
+    TargetConfigs described() {
+        return described;
+    }
+
+    Readers readers() {
+        return readers;
+    }
+
+    Optional<Recreation> interrupted() {
+        return interrupted;
+    }
+
+    /** Of the deleted topic, or empty. */
+    Optional<Recreation> saved() {
+        return interrupted.or(() -> Optional.ofNullable(saved));
+    }
+
+    void onSaved(Recreation recreation) {
+        saved = recreation;
+    }
+
+    List<TargetLog> logs() {
+        return logs;
+    }
+
+    Optional<Push> earlier() {
+        return earlier;
+    }
+
+    List<PushProgress> starts() {
+        return surveys.stream().map(Survey::start).toList();
+    }
+
+    void add(Notice notice) {
+        notices.add(notice);
+    }
+
+    TopicResult result() {
+        return isRefused()
+                ? PushResults.refused(
+                        local.name(),
+                        Stream.concat(refusals.stream(), notices.stream()).toList())
+                : PushResults.ok(local.name(), List.copyOf(notices));
+    }
+}

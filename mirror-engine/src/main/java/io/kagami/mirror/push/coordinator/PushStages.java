@@ -1,0 +1,266 @@
+package io.kagami.mirror.push.coordinator;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.Verdict;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.operation.Operation;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalPushes.PushedTopic;
+import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.push.core.TargetConfigs;
+import io.kagami.mirror.push.core.TargetMemory;
+import io.kagami.mirror.sync.configs.core.DestinationConfigs;
+import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.MirrorOperation;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Takes pushes out of the stages that need no running command, whichever coordinator began them: sets and restores the target's configs, reopens
+ * the topics of an abandoned handover, and finishes a decided one. Each step is repeated until it succeeds. Used on the mirror's loop only.
+ */
+final class PushStages {
+    private static final long RETRY_MS = 1_000;
+
+    /** A broker describes a new config slightly before its logs use it. */
+    private static final long CONFIG_DELAY_MS = 1_000;
+
+    private final PushPeers peers;
+    private final Supplier<List<String>> changedTopics;
+    private final Flow.Gate steps;
+    private final Map<String, Operation> claims = new HashMap<>();
+    private final Set<String> busy = new HashSet<>();
+    private final Map<String, String> problems = new TreeMap<>();
+
+    /** By topic, the ID of each push whose handover is complete on the target. A frozen cluster cannot copy the records back, so it keeps its own. */
+    private final Map<String, Long> kept = new TreeMap<>();
+
+    PushStages(PushPeers peers) {
+        this.peers = peers;
+        this.changedTopics = peers.mirror().pushes().changedTopics();
+        this.steps = new Flow.Gate(peers.flow(), PushPeers.TOPICS_AT_ONCE);
+    }
+
+    /**
+     * Reserves topics for one command, and returns what releases them. A dry run reserves nothing.
+     *
+     * @throws Halt if another command has one of them
+     */
+    Runnable claim(Collection<String> topics, Operation operation) {
+        topics.stream().map(claims::get).filter(Objects::nonNull).findAny().ifPresent(other -> {
+            throw new Halt(
+                    other.request().kind() == MirrorOperation.Kind.HANDOVER
+                            ? StatusCode.HANDOVER_RUNNING.of()
+                            : StatusCode.PUSH_STARTING.of(other.request().id()));
+        });
+        List<String> claimed = operation.request().isDryRun() ? List.of() : List.copyOf(topics);
+        claimed.forEach(topic -> claims.put(topic, operation));
+        return () -> claimed.forEach(topic -> {
+            claims.remove(topic, operation);
+            advance(topic);
+        });
+    }
+
+    void onMetadata() {
+        changedTopics.get().forEach(this::advance);
+    }
+
+    /** Finishes the handovers that have waited for the take-over. */
+    void configured() {
+        if (!peers.mirror().isFrozen()) {
+            List.copyOf(kept.keySet()).forEach(this::advance);
+            kept.clear();
+        }
+    }
+
+    boolean awaitsTakeOver(String name) {
+        return peers.mirror().isFrozen()
+                && peers.mirror()
+                        .pushed(name)
+                        .filter(topic -> topic.push().id() == kept.getOrDefault(name, -1L))
+                        .isPresent();
+    }
+
+    private void advance(String name) {
+        Push.Stage stage =
+                peers.mirror().pushed(name).map(topic -> topic.push().stage()).orElse(Push.Stage.OFF);
+        if (stage == Push.Stage.OFF || stage == Push.Stage.PUSHING || awaitsTakeOver(name)) {
+            problems.remove(name);
+        } else if (!isInHandover(name, stage) && busy.add(name)) {
+            steps.run(() -> peers.mirror()
+                            .pushed(name)
+                            .map(this::step)
+                            .orElse(completedFuture(null))
+                            .thenApply(done -> 0L))
+                    .exceptionally(failure -> {
+                        problems.put(name, PushPeers.reason(failure));
+                        return RETRY_MS;
+                    })
+                    .thenCompose(peers.flow()::delay)
+                    .thenRun(() -> {
+                        busy.remove(name);
+                        advance(name);
+                    });
+        }
+    }
+
+    private boolean isInHandover(String name, Push.Stage stage) {
+        return (stage == Push.Stage.CLOSED || stage == Push.Stage.RESTORING) && claims.containsKey(name);
+    }
+
+    private CompletableFuture<Void> step(PushedTopic topic) {
+        return switch (topic.push().stage()) {
+            case PREPARING -> setConfigs(topic).thenCompose(set -> peers.change(List.of(topic.to(Push.Stage.PUSHING))));
+            case CLOSED, RESTORING ->
+                peers.change(claims.containsKey(topic.name()) ? List.of() : List.of(topic.to(Push.Stage.PREPARING)));
+            case HANDED_OVER ->
+                peers.mirror().isFrozen()
+                        ? new HandoverEnd(peers, topic)
+                                .writeReceipt()
+                                .thenRun(() ->
+                                        kept.put(topic.name(), topic.push().id()))
+                        : new HandoverEnd(peers, topic).run();
+            case ENDING ->
+                peers.awaitRelease(topic.name())
+                        .thenCompose(released -> restoreConfigs(topic))
+                        .thenCompose(restored -> peers.change(List.of(topic.to(Push.Stage.OFF))));
+            case PUSHING, OFF -> completedFuture(null);
+        };
+    }
+
+    /** It also runs after a recover and a reverted handover, when somebody else may have set an override. */
+    private CompletableFuture<Void> setConfigs(PushedTopic topic) {
+        return peers.targetOf(topic)
+                .thenCompose(found -> apply(topic, found, configs -> {
+                    DestinationConfigs local = peers.localConfigs(topic.name());
+                    Map<String, String> changes = configs.forPush(local);
+                    Map<String, String> foreign =
+                            configs.changedByOthers(topic.push().configBaseline(), local);
+                    foreign.keySet().retainAll(changes.keySet());
+                    changes.keySet().removeAll(foreign.keySet());
+                    foreign.keySet().retainAll(TargetConfigs.ALTERING_RECORDS);
+                    if (!foreign.isEmpty()) {
+                        throw new Halt(StatusCode.PUSH_CONFIGS_CONFLICT.of(TargetConfigs.describe(foreign)));
+                    }
+                    return changes;
+                }));
+    }
+
+    /** A topic that no broker has any more leaves nothing to restore. One broker alone may have outdated metadata. */
+    private CompletableFuture<Void> restoreConfigs(PushedTopic topic) {
+        Push.Target before = topic.push().target();
+        return peers.topics().describe(topic.name()).thenCompose(found -> peers.topics()
+                .isDeleted(found, before.topicId())
+                .thenCompose(deleted -> deleted
+                        ? completedFuture(null)
+                        : apply(
+                                topic,
+                                PushPeers.requireTarget(topic, found),
+                                configs -> configs.afterPush(
+                                        topic.push().configBaseline(), peers.localConfigs(topic.name())))));
+    }
+
+    /** If the handover is reverted meanwhile, the push's configs are set only after these. */
+    CompletableFuture<Void> restoreForHandover(PushedTopic topic) {
+        if (!busy.add(topic.name())) {
+            return CompletableFuture.failedFuture(new Refused(
+                    Errors.CONCURRENT_TRANSACTIONS.code(), "another change of the target's configs is running"));
+        }
+        DestinationConfigs local = peers.localConfigs(topic.name());
+        return peers.targetOf(topic)
+                .thenCompose(found -> rememberCarriedOver(topic, found, local)
+                        .thenCompose(
+                                baseline -> apply(topic, found, configs -> configs.afterHandover(baseline, local))))
+                .whenComplete((restored, failure) -> {
+                    busy.remove(topic.name());
+                    advance(topic.name());
+                });
+    }
+
+    private CompletableFuture<TargetConfigs.Baseline> rememberCarriedOver(
+            PushedTopic topic, TargetTopics.Topic found, DestinationConfigs local) {
+        TargetConfigs.Baseline baseline = topic.push().configBaseline();
+        return peers.topics().configs(topic.name(), found.controller()).thenCompose(configs -> {
+            List<String> unknown = baseline.unknown(configs.afterHandover(baseline, local));
+            TargetMemory memory = peers.memory(topic.name()).plusCarriedOver(unknown);
+            return unknown.isEmpty()
+                    ? completedFuture(baseline)
+                    : peers.remember(topic.topicId(), memory)
+                            .thenApply(stored -> topic.push().with(memory).configBaseline());
+        });
+    }
+
+    /** Completes when every broker has the configs. */
+    private CompletableFuture<Void> apply(
+            PushedTopic topic, TargetTopics.Topic found, Function<TargetConfigs, Map<String, String>> changes) {
+        TargetTopics target = peers.topics();
+        return target.configs(topic.name(), found.controller())
+                // A deposed coordinator must not change the configs of a topic that has moved on.
+                .thenCompose(configs -> peers.flow()
+                        .on(peers.mirror().leadership().catchUp())
+                        .thenCompose(current -> {
+                            if (peers.mirror()
+                                    .pushed(topic.name())
+                                    .filter(now ->
+                                            now.push().index() == topic.push().index())
+                                    .isEmpty()) {
+                                throw new Halt(StatusCode.SUPERSEDED.of());
+                            }
+                            return target.alter(topic.name(), changes.apply(configs), false);
+                        }))
+                .thenCompose(altered -> peers.flow().delay(CONFIG_DELAY_MS))
+                .thenCompose(later -> Tasks.all(found.brokers().stream()
+                        .map(broker -> target.configs(topic.name(), broker))
+                        .toList()))
+                .thenAccept(all -> all.stream()
+                        .map(configs -> configs.lacking(changes.apply(configs)))
+                        .filter(missing -> !missing.isEmpty())
+                        .findAny()
+                        .ifPresent(missing -> {
+                            throw new Refused(
+                                    Errors.INVALID_CONFIG.code(),
+                                    "a broker of the target does not have " + TargetConfigs.describe(missing)
+                                            + " for topic " + topic.name() + " yet");
+                        }));
+    }
+
+    /** As the rules decide, but the refusal of a topic between two stages says what it waits for. A deleted topic is refused. */
+    Verdict decide(String topic, Command command) {
+        Verdict verdict = peers.mirror()
+                .cluster()
+                .topic(topic)
+                .map(local -> peers.mirror().decide(local, command))
+                .orElse(new Verdict(Verdict.Outcome.REFUSED, StatusCode.NOT_PUSHED.of()));
+        Notice cause = verdict.cause();
+        return cause != null
+                        && problems.containsKey(topic)
+                        && (cause.is(StatusCode.HANDOVER_PENDING) || cause.is(StatusCode.PUSH_PENDING))
+                ? new Verdict(verdict.outcome(), cause.with("reason", problems.get(topic)))
+                : verdict;
+    }
+
+    /** Why the topic has not left the stage. */
+    Notice pending(String topic, Push.Stage stage) {
+        return (stage.isReadOnly() ? StatusCode.HANDOVER_PENDING : StatusCode.PUSH_PENDING)
+                .of(problems.getOrDefault(topic, "a request is in progress"));
+    }
+
+    boolean hasProblem(String topic) {
+        return problems.containsKey(topic);
+    }
+}

@@ -1,0 +1,126 @@
+package io.kagami.mirror.push.coordinator;
+
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.loop.Batcher;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.push.core.TargetMemory.GroupPartition;
+import io.kagami.mirror.push.core.TargetMemory.SavedOffset;
+import io.kagami.mirror.source.SourceGroups;
+import io.kagami.mirror.source.SourceMembers;
+import io.kagami.mirror.source.SourceMembers.Members;
+import io.kagami.mirror.source.TargetClient;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Finds all groups of the target that read a topic, whatever the mirror's filters are. Lookups share their listings. Used on the mirror's loop only. */
+public final class TargetReaders {
+    private static final long INTERVAL_MS = 1_000;
+    private static final TopicSelector ALL = TopicSelector.of(List.of(TopicSelector.ALL), List.of());
+
+    /**
+     * @param offsets without leader epochs
+     * @param active the groups whose members may read the topic
+     * @param hidden the groups whose offsets cannot be read, so that they may have some for the topic
+     */
+    public record Readers(Map<GroupPartition, SavedOffset> offsets, Set<String> active, Set<String> hidden) {
+        public static final Readers NONE = new Readers(Map.of(), Set.of(), Set.of());
+    }
+
+    private record Lookup(TargetTopics.Topic topic, CompletableFuture<Readers> result) {}
+
+    private final TargetClient client;
+    private final Batcher<Lookup> lookups;
+
+    public TargetReaders(TargetClient client) {
+        this.client = client;
+        this.lookups = Batcher.paced(client.flow().loop(), () -> INTERVAL_MS, this::send);
+    }
+
+    /** Fails unless every broker lists its groups. */
+    public CompletableFuture<Readers> of(TargetTopics.Topic topic) {
+        return Stages.of(result -> lookups.add(new Lookup(topic, result)));
+    }
+
+    private void send(List<Lookup> batch) {
+        Set<PartitionName> partitions = batch.stream()
+                .map(Lookup::topic)
+                .flatMap(topic -> IntStream.range(0, topic.partitions())
+                        .mapToObj(number -> new PartitionName(topic.name(), number)))
+                .collect(Collectors.toSet());
+        SourceGroups.Query query = new SourceGroups.Query(ALL, Set.of(), List.of(), partitions, true);
+        Listing listing = new Listing();
+        CompletableFuture<Map<String, Members>> read = new SourceMembers(client.flow(), client.cluster())
+                .ofAll(group -> true, Set.of())
+                .thenCompose(members -> {
+                    new SourceGroups(client.cluster(), client.flow().loop(), query, listing).read();
+                    return listing.ended.thenApply(complete -> members);
+                });
+        batch.forEach(each -> Stages.forward(
+                read.thenApply(members -> listing.readersOf(each.topic().name(), members)), each.result()));
+    }
+
+    private static final class Listing implements SourceGroups.Reader {
+        private final Map<String, Map<GroupPartition, SavedOffset>> byTopic = new HashMap<>();
+        private final Set<String> hidden = new TreeSet<>();
+        private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+        Readers readersOf(String topic, Map<String, Members> members) {
+            Map<GroupPartition, SavedOffset> offsets = byTopic.getOrDefault(topic, Map.of());
+            Set<String> committing = GroupPartition.groups(offsets.keySet());
+            Set<String> active = new TreeSet<>();
+            members.forEach((group, found) -> {
+                if (found.topics().contains(topic) || (found.exist() && committing.contains(group))) {
+                    active.add(group);
+                }
+            });
+            return new Readers(offsets, active, hidden);
+        }
+
+        @Override
+        public void onGroups(Map<String, SourceGroups.Offsets> groups, long requestedAtMs, Runnable next) {
+            groups.forEach((group, offsets) -> {
+                offsets.committed().forEach((at, found) -> byTopic.computeIfAbsent(at.topic(), any -> new HashMap<>())
+                        .put(
+                                new GroupPartition(group, at.partition()),
+                                new SavedOffset(found.offset(), found.storedMetadata())));
+                if (!offsets.errors().isEmpty()) {
+                    hidden.add(group);
+                }
+            });
+            next.run();
+        }
+
+        @Override
+        public boolean admits(String group) {
+            return true;
+        }
+
+        @Override
+        public void onDenied(String group) {
+            hidden.add(group);
+        }
+
+        @Override
+        public void onProblem(String text) {
+            ended.completeExceptionally(new Refused(Errors.COORDINATOR_NOT_AVAILABLE.code(), text));
+        }
+
+        @Override
+        public void onEnd(Map<String, SourceGroups.Unsupported> unsupported, boolean complete) {
+            // Share groups are not read during an upgrade.
+            unsupported.keySet().stream()
+                    .filter(group -> unsupported.get(group) == SourceGroups.Unsupported.SHARE)
+                    .forEach(hidden::add);
+            ended.complete(null);
+        }
+    }
+}

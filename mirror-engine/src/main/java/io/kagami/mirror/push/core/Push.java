@@ -1,0 +1,129 @@
+package io.kagami.mirror.push.core;
+
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.PushState;
+import io.kagami.protocol.status.Remedy;
+import io.kagami.protocol.status.StatusCode;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * The push of one topic, as the metadata has it. The target's log is the checkpoint; the offsets here only shorten comparisons.
+ *
+ * @param id metadata index of its start
+ * @param index metadata index of the last change by a coordinator, which the next one must name
+ */
+public record Push(
+        String mirror,
+        long id,
+        long index,
+        Stage stage,
+        boolean paused,
+        Target target,
+        List<PushProgress> partitions,
+        TargetMemory memory) {
+    /** The names are stored. */
+    public enum Stage {
+        /** The coordinator sets the target's configs. */
+        PREPARING,
+        PUSHING,
+        /** A handover has made the topic read-only. */
+        CLOSED,
+        /** The logs are equal and the group offsets are committed. The target may have its final configs. */
+        RESTORING,
+        /** The topic belongs to the target, and no timeout reopens it. */
+        HANDED_OVER,
+        /** The coordinator restores the target's configs without a handover. */
+        ENDING,
+        /** Kept so that a later push recognizes its own records. */
+        OFF;
+
+        public boolean isReadOnly() {
+            return this == CLOSED || this == RESTORING || this == HANDED_OVER;
+        }
+    }
+
+    /**
+     * The topic on the target.
+     *
+     * @param batchBytes the size up to which batches are merged
+     * @param configs as they were before the push
+     */
+    public record Target(Uuid topicId, long producerId, long producerExpiryMs, int batchBytes, TargetConfigs configs) {}
+
+    public Push {
+        partitions = List.copyOf(partitions);
+    }
+
+    public Push(
+            String mirror,
+            long id,
+            long index,
+            Stage stage,
+            boolean paused,
+            Target target,
+            List<PushProgress> partitions) {
+        this(mirror, id, index, stage, paused, target, partitions, TargetMemory.NONE);
+    }
+
+    /** Holds the memory of a topic that was never pushed. Kafka gives its topic ID to no client's topic. */
+    public static Push unstarted(String mirror) {
+        Target none = new Target(Uuid.ONE_UUID, -1, 0, 0, new TargetConfigs(Map.of(), Set.of()));
+        return new Push(mirror, 0, 0, Stage.OFF, false, none, List.of());
+    }
+
+    public TargetConfigs.Baseline configBaseline() {
+        return new TargetConfigs.Baseline(target.configs(), memory.carriedOver());
+    }
+
+    public boolean isActive() {
+        return stage != Stage.OFF;
+    }
+
+    /** Whether the partition leaders may write to the target. */
+    public boolean writes() {
+        return !paused && (stage == Stage.PUSHING || stage == Stage.CLOSED);
+    }
+
+    /** The failure of the first partition that has one. */
+    public Optional<Notice> failure() {
+        return failures().findFirst();
+    }
+
+    /** The first failure that a new topic on the target can repair, and a recover on the same leader cannot. */
+    public Optional<Notice> divergence() {
+        return failures()
+                .filter(cause -> cause.is(StatusCode.PUSH_TOO_SPARSE)
+                        || cause.is(StatusCode.PUSH_UNVERIFIABLE)
+                        || cause.remedy().equals(Optional.of(Remedy.RECREATE_TARGET)))
+                .findFirst();
+    }
+
+    private Stream<Notice> failures() {
+        return IntStream.range(0, partitions.size())
+                .filter(number -> partitions.get(number).failure() != null)
+                .mapToObj(number -> partitions.get(number).failure().with(Notice.SUBJECTS, "partition " + number));
+    }
+
+    public Push with(List<PushProgress> changed) {
+        return new Push(mirror, id, index, stage, paused, target, changed, memory);
+    }
+
+    public Push with(TargetMemory changed) {
+        return new Push(mirror, id, index, stage, paused, target, partitions, changed);
+    }
+
+    public PushState state() {
+        return switch (stage) {
+            case PREPARING -> paused ? PushState.PAUSED : PushState.PREPARING;
+            case PUSHING -> paused ? PushState.PAUSED : PushState.PUSHING;
+            case CLOSED, RESTORING, HANDED_OVER -> PushState.HANDING_OVER;
+            case ENDING, OFF -> PushState.ENDING;
+        };
+    }
+}

@@ -1,0 +1,2 @@
+/** The stored state, progress and cost of a push. */
+package io.kagami.mirror.push.core;

@@ -1,0 +1,55 @@
+package io.kagami.mirror.push.leader;
+
+import io.kagami.log.LogReader;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.ports.LocalPushes.LeaderLog;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.core.PushProgress;
+import io.kagami.mirror.status.TargetLog;
+import io.kagami.mirror.sync.configs.core.DestinationConfigs;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.Optional;
+
+/** Finds where records that either cluster has deleted keep a push from continuing the target's log. It can block on the disk. */
+record Deletions(int partition, DestinationConfigs configs, long nowMs) {
+    static Deletions of(MirrorContext mirror, MirrorPartition id) {
+        return new Deletions(
+                id.partition(),
+                mirror.destinationConfigs(mirror.cluster().configs().overrides(id.topic())),
+                mirror.executor().nowMs());
+    }
+
+    Optional<Notice> obstacle(TargetLog target, LeaderLog local, PushProgress progress) {
+        PushProgress.Origin origin = progress.origin();
+        if (target.startOffset() > Math.max(local.view().startOffset(), origin.fillOffset())
+                && (target.startOffset() > origin.commonOffset() || !hasExpired(local, target.startOffset()))) {
+            // After a handover, this cluster would follow the target's log start offset and delete the only copy.
+            return Optional.of(StatusCode.PUSH_HISTORY_MISSING.of(partition));
+        }
+        boolean hasRecords = target.endOffset() > Math.max(target.startOffset(), origin.fillOffset());
+        boolean compacted = local.view().removals().endOffset()
+                > Math.max(target.endOffset(), progress.compaction().leastOffset());
+        boolean deleted = hasPolicy("compact") && local.view().startOffset() > target.endOffset();
+        return hasRecords && (compacted || deleted)
+                ? Optional.of(StatusCode.PUSH_TOMBSTONES_GONE.of(partition))
+                : Optional.empty();
+    }
+
+    private boolean hasPolicy(String policy) {
+        return configs.value("cleanup.policy").contains(policy);
+    }
+
+    /** Whether this cluster keeps the records below the offset only because its segments end elsewhere. */
+    private boolean hasExpired(LeaderLog local, long offset) {
+        long retentionBytes = hasPolicy("delete") ? Long.parseLong(configs.value("retention.bytes")) : -1;
+        long retentionMs = hasPolicy("delete") ? Long.parseLong(configs.value("retention.ms")) : -1;
+        if (retentionBytes >= 0 && PushLag.bytesFrom(local, offset) >= retentionBytes) {
+            return true;
+        }
+        if (retentionMs < 0) {
+            return false;
+        }
+        return LogReader.offsetAtOrAfter(local.view(), nowMs - retentionMs).orElse(offset) >= offset;
+    }
+}

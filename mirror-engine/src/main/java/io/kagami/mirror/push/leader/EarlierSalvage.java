@@ -1,0 +1,95 @@
+package io.kagami.mirror.push.leader;
+
+import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.mirror.peer.PushCalls.TailRange;
+import io.kagami.mirror.ports.LossLedger.SalvageQuery;
+import io.kagami.protocol.records.BatchView;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Finds in the ledger which of the other cluster's offsets any command has saved since a stop. The journal of {@code salvage produce} covers
+ * only one node, so a record in the files of two nodes would be appended twice.
+ *
+ * <p>The other cluster can use an offset again. An entry's mark therefore identifies its file's last batch, and the entry counts only while that
+ * cluster still has the batch, which shows that its log was not truncated within the file. Used on the mirror's loop, except {@link #mark}.
+ */
+record EarlierSalvage(PushContext context, LogComparer.Pair pair, long stopId) {
+    /**
+     * @param files each covers all offsets from the requested one to {@code endOffset}; empty if none of them is saved
+     * @param changed the files with the requested offset whose last batch the other cluster has compacted or truncated
+     * @param lastHash of the batch that precedes {@code endOffset}, or 0 if none of the files ends there
+     */
+    record Span(long endOffset, List<LedgerEntry> files, List<LedgerEntry> changed, int lastHash) {
+        static Span unsaved(long endOffset) {
+            return new Span(endOffset, List.of(), List.of(), 0);
+        }
+
+        /** What the ledger must add about a new file with these batches. */
+        String warning(List<BatchView> batches) {
+            return changed.stream()
+                    .filter(file -> batches.stream().anyMatch(batch -> batch.baseOffset() <= file.lastOffset()))
+                    .findFirst()
+                    .map(file -> "; it can repeat records of the file with offsets " + file.firstOffset() + " to "
+                            + file.lastOffset() + " on node " + file.salvaged().broker()
+                            + ", so produce both from the same directory")
+                    .orElse("");
+        }
+    }
+
+    /** The mark of a file that ends with this batch. */
+    long mark(BatchView last) {
+        return mark(LogComparer.hash(last));
+    }
+
+    long mark(int batchHash) {
+        return TailRange.mark(stopId, 31 * pair.targetTopicId().hashCode() + batchHash);
+    }
+
+    /** @param to must not exceed the other log's last stable offset */
+    CompletableFuture<Span> next(long from, long to) {
+        SalvageQuery query = new SalvageQuery(
+                pair.id().topicId(),
+                pair.id().partition(),
+                TailRange.firstMark(stopId),
+                TailRange.firstMark(stopId + 1),
+                from);
+        return context.flow().on(context.mirror().ledger().salvages(query)).thenCompose(entries -> {
+            long nextFile = entries.stream()
+                    .mapToLong(LedgerEntry::firstOffset)
+                    .filter(first -> first > from)
+                    .reduce(to, Math::min);
+            List<LedgerEntry> covering = entries.stream()
+                    .filter(entry -> entry.firstOffset() <= from)
+                    .toList();
+            return context.flow()
+                    .each(covering, 1, file -> currentHash(file, to))
+                    .thenApply(hashes -> span(covering, hashes, nextFile));
+        });
+    }
+
+    private CompletableFuture<Integer> currentHash(LedgerEntry file, long to) {
+        return file.lastOffset() < to
+                ? context.comparer().hashBatch(pair.id(), pair.targetTopicId(), file.lastOffset())
+                : CompletableFuture.completedFuture(0);
+    }
+
+    private Span span(List<LedgerEntry> covering, List<Integer> hashes, long nextFile) {
+        List<LedgerEntry> files = new ArrayList<>();
+        List<LedgerEntry> changed = new ArrayList<>();
+        long end = nextFile;
+        int lastHash = 0;
+        for (int i = 0; i < covering.size(); i++) {
+            LedgerEntry file = covering.get(i);
+            int hash = hashes.get(i);
+            boolean intact = hash != 0 && mark(hash) == file.mark();
+            (intact ? files : changed).add(file);
+            if (intact && file.lastOffset() < end) {
+                end = file.lastOffset() + 1;
+                lastHash = hash;
+            }
+        }
+        return new Span(end, files, changed, lastHash);
+    }
+}

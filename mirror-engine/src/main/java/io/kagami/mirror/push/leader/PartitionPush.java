@@ -1,0 +1,391 @@
+package io.kagami.mirror.push.leader;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.RetryPolicy;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.mirror.meters.LagMeters;
+import io.kagami.mirror.ports.LocalPushes.LeaderLog;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.push.core.PushProgress;
+import io.kagami.mirror.status.PushStatus;
+import io.kagami.mirror.status.TargetLog;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.status.CommandContext;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.PushState;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
+
+/**
+ * One pushed partition, for as long as this node leads it. Each round checks the target's log, takes a generation and writes until an error or a
+ * command ends it. Used on the mirror's loop only.
+ */
+final class PartitionPush {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PartitionPush.class);
+    private static final long RETRY_INITIAL_MS = 100;
+    private static final long RETRY_MAX_MS = 5_000;
+    private static final long COMPARE_MS = 10_000;
+
+    private final PushContext context;
+    private final MirrorExecutor loop;
+    private final MirrorPartition id;
+    private final int electedEpoch;
+    private final TargetCheck check;
+    private final ProgressStore store;
+    private final PushLag lag;
+    private Push push;
+
+    /** The last read of the target's log; null before the first. */
+    private TargetLog seen;
+
+    private long confirmed;
+    private long compared;
+
+    /** Until when a write of the previous leader can land, unless that has released the partition. */
+    private long inheritedFenceMs;
+
+    private long fenceMs = Long.MIN_VALUE;
+    private long retryAtMs = Long.MIN_VALUE;
+    private long compareUntilMs = Long.MIN_VALUE;
+    private long collidedAt = -1;
+    private int retries;
+
+    /** The {@link Push#index} at which the running round began, or -1. */
+    private long roundIndex = -1;
+
+    private PushWriter writer;
+    private boolean comparing;
+    private boolean retired;
+
+    /** A failure that is not stored yet. */
+    private Notice failure;
+
+    private Notice retrying;
+
+    PartitionPush(PushContext context, MirrorPartition id, int electedEpoch, Push push) {
+        this.context = context;
+        this.loop = context.flow().loop();
+        this.id = id;
+        this.electedEpoch = electedEpoch;
+        this.push = push;
+        this.check = new TargetCheck(context, id, push.target());
+        this.store = new ProgressStore(context, id, electedEpoch, push);
+        this.lag = new PushLag(context, id);
+        this.confirmed = store.stored().confirmedOffset();
+        this.compared = store.stored().verifiedOffset();
+        this.inheritedFenceMs = loop.elapsedMs() + PushProgress.FENCE_MS;
+    }
+
+    MirrorPartition id() {
+        return id;
+    }
+
+    PartitionName at() {
+        return id.at();
+    }
+
+    Push.Target target() {
+        return push.target();
+    }
+
+    /** Whether this is still the push and the leadership of the current metadata. */
+    boolean isCurrent() {
+        context.mirror()
+                .pushed(id.topic())
+                .filter(topic -> topic.push().id() == push.id())
+                .ifPresentOrElse(topic -> push = topic.push(), () -> retired = true);
+        retired |= context.mirror().leadership().electedEpoch(id) != electedEpoch;
+        return !retired;
+    }
+
+    /** Every command ends the round, so a handover begins with a new check. */
+    boolean mayWrite() {
+        return isCurrent() && push.writes() && error() == null && (roundIndex < 0 || roundIndex == push.index());
+    }
+
+    private Notice error() {
+        return failure != null ? failure : store.stored().failure();
+    }
+
+    /** Whether it was retired and has nothing left to store. */
+    boolean hasEnded() {
+        return retired && roundIndex < 0 && !store.isBusy() && !store.isOwner();
+    }
+
+    /** Takes the next step, if one is due. */
+    void advance() {
+        boolean writes = mayWrite();
+        if (store.stored().owner() == PushProgress.NO_OWNER) {
+            inheritedFenceMs = Long.MIN_VALUE;
+        }
+        if (writer != null && !writes) {
+            writer.stop(null);
+        } else if (writer != null) {
+            compareOn();
+            if (isComplete() && store.stored().verifiedOffset() < compared) {
+                checkpoint();
+            }
+            writer.pump();
+        } else if (roundIndex < 0 && !store.isBusy() && loop.elapsedMs() >= retryAtMs) {
+            if (failure != null && !retired) {
+                then(store.fail(progress().failed(failure), fencedForMs() > 0).thenRun(() -> failure = null));
+            } else if (fencedForMs() == 0 && writes) {
+                round();
+            } else if (fencedForMs() == 0 && store.isOwner()) {
+                then(store.release(progress()));
+            }
+        }
+    }
+
+    private long fencedForMs() {
+        long untilMs = Math.max(fenceMs, inheritedFenceMs);
+        return untilMs > loop.elapsedMs() ? untilMs - loop.elapsedMs() : 0;
+    }
+
+    private PushProgress progress() {
+        return store.stored().at(compared, confirmed).truncatedTo(confirmed);
+    }
+
+    private void round() {
+        roundIndex = push.index();
+        confirmed = Math.max(confirmed, store.stored().confirmedOffset());
+        then(Flow.attempt(() -> {
+                    PushWriter.Checked checked = PushWriter.Checked.of(context.log(id));
+                    return check.read()
+                            .thenCompose(log -> {
+                                seen = log;
+                                return check.compare(log, progress());
+                            })
+                            .thenCompose(equal -> claim(checked));
+                })
+                .whenComplete((ended, cause) -> {
+                    roundIndex = -1;
+                    writer = null;
+                }));
+    }
+
+    private CompletableFuture<Void> claim(PushWriter.Checked checked) {
+        confirmed = seen.endOffset();
+        lag.onMeasured();
+        if (!mayWrite()) {
+            return completedFuture(null);
+        }
+        long fillOffset = store.stored().origin().fillOffset();
+        if (seen.startOffset() < fillOffset && confirmed >= fillOffset) {
+            return context.logs().deleteRecords(seen.leader(), at(), fillOffset);
+        }
+        return store.claim(progress().pushedFrom(context.log(id).compactedOffset()))
+                .thenCompose(claim -> check.read().thenCompose(log -> {
+                    if (log.endOffset() != confirmed) {
+                        throw TargetCheck.notYet("the target's end offset is still moving");
+                    }
+                    retrying = null;
+                    writer = new PushWriter(context, this, log, claim, checked);
+                    loop.post(this::advance);
+                    return writer.ended();
+                }));
+    }
+
+    private void then(CompletableFuture<?> step) {
+        step.whenComplete((done, cause) -> {
+            if (cause == null) {
+                loop.post(this::advance);
+            } else {
+                onError(Causes.of(cause));
+            }
+        });
+    }
+
+    private void onError(Throwable cause) {
+        if (cause instanceof Halt halt) {
+            fail(halt.notice());
+        } else if (context.client().cluster().isWrongCluster() && error() == null) {
+            fail(context.client().cluster().wrongCluster());
+        } else {
+            Notice reason = StatusCode.PUSH_RETRYING.of(Texts.reason(cause));
+            log(retries == 0 ? LOG.atInfo() : LOG.atDebug(), reason).log("A push is retrying");
+            retrying = reason;
+            context.mirror().meters().push().retried();
+            long delayMs = RetryPolicy.backoffMs(++retries, RETRY_INITIAL_MS, RETRY_MAX_MS, loop.jitter());
+            retryAtMs = loop.elapsedMs() + delayMs;
+            loop.after(delayMs, this::advance);
+        }
+    }
+
+    private void fail(Notice cause) {
+        if (error() == null && isCurrent()) {
+            log(LOG.atError(), cause).log("A push has failed");
+            failure = cause;
+            retrying = null;
+            // A recover resumes the checks from here.
+            if (cause.is(StatusCode.PUSH_DIFFERS)
+                    || cause.is(StatusCode.PUSH_FOREIGN_WRITE)
+                    || cause.is(StatusCode.PUSH_TARGET_TRUNCATED)) {
+                confirmed = Math.min(confirmed, Long.parseLong(cause.values().get("offset")));
+                compared = Math.min(compared, confirmed);
+            }
+        }
+        loop.post(this::advance);
+    }
+
+    private LoggingEventBuilder log(LoggingEventBuilder line, Notice reason) {
+        return line.addKeyValue("mirror", id.mirror())
+                .addKeyValue("topic", id.topic())
+                .addKeyValue("partition", id.partition())
+                .addKeyValue(
+                        "reason",
+                        reason.text(CommandContext.NONE.withMirror(id.mirror()).withTopic(id.topic())));
+    }
+
+    void onConfirmed(Write write) {
+        if (error() == null) {
+            confirmed = write.endOffset();
+        }
+        retries = 0;
+        retrying = null;
+        lag.onConfirmed(write);
+    }
+
+    /** The batches behind the first collision are not appended either. */
+    void onCollision(long offset) {
+        collidedAt = collidedAt < confirmed ? offset : Math.min(collidedAt, offset);
+    }
+
+    long collidedAt() {
+        return collidedAt;
+    }
+
+    void onUnanswered() {
+        fenceMs = loop.elapsedMs() + PushProgress.FENCE_MS;
+    }
+
+    /** Finds a foreign write, or a new leader, while there is nothing to push. */
+    void checkIdle() {
+        PushWriter idle = writer;
+        long expected = confirmed;
+        if (idle != null && idle.isIdle()) {
+            context.logs().highWatermark(at()).whenComplete((end, cause) -> {
+                if (cause == null && end == expected) {
+                    retries = 0;
+                    lag.onMeasured();
+                } else if (idle.isIdle() && confirmed == expected) {
+                    idle.stop(cause);
+                }
+            });
+        }
+    }
+
+    /** Shortens a successor's comparison, and lets compaction proceed. */
+    void checkpoint() {
+        if (writer != null
+                && error() == null
+                && !store.isBusy()
+                && loop.elapsedMs() >= retryAtMs
+                && !progress().equals(store.stored())) {
+            then(store.update(progress()));
+        }
+    }
+
+    /** Compares the pushed records during the next seconds. */
+    void compareAhead() {
+        compareUntilMs = loop.elapsedMs() + COMPARE_MS;
+        advance();
+    }
+
+    private void compareOn() {
+        compared = Math.max(compared, Math.min(confirmed, firstOffset()));
+        if (!comparing && compared < confirmed && loop.elapsedMs() < compareUntilMs && loop.elapsedMs() >= retryAtMs) {
+            comparing = true;
+            then(compare(compared, confirmed, LogComparer.FETCH_BYTES)
+                    .whenComplete((result, cause) -> comparing = false));
+        }
+    }
+
+    /** The log start offset on this cluster, or 0 if it is unknown. */
+    long firstOffset() {
+        return context.mirror()
+                .pushes()
+                .log(id)
+                .map(log -> log.view().startOffset())
+                .orElse(0L);
+    }
+
+    /** Compares one step of confirmed offsets. A difference fails the partition. */
+    CompletableFuture<RecordComparison.Result> compare(long from, long to, int bytes) {
+        long end = Math.min(to, confirmed);
+        if (from >= end
+                || context.mirror()
+                        .pushes()
+                        .log(id)
+                        .filter(log -> log.lastStableOffset() >= end)
+                        .isEmpty()) {
+            return CompletableFuture.failedFuture(
+                    TargetCheck.notYet("the partition's leader has not confirmed these offsets yet"));
+        }
+        return context.comparer()
+                .step(check.pair(progress(), Long.MAX_VALUE), from, end, bytes)
+                .thenApply(result -> {
+                    if (result.difference() != null) {
+                        fail(result.difference());
+                    } else if (from <= Math.max(compared, firstOffset())) {
+                        compared = Math.min(confirmed, Math.max(compared, result.nextOffset()));
+                    }
+                    return result;
+                });
+    }
+
+    /** Whether a handover has closed the log, and all of it is pushed and compared. */
+    private boolean isComplete() {
+        return mayWrite()
+                && push.stage() == Push.Stage.CLOSED
+                && writer != null
+                && writer.isIdle()
+                && context.mirror()
+                        .pushes()
+                        .log(id)
+                        .filter(log -> log.view().endOffset() == compared)
+                        .isPresent();
+    }
+
+    PushState state() {
+        if (error() != null) {
+            return PushState.FAILED;
+        }
+        return !push.writes() ? push.state() : writer == null ? PushState.CHECKING : PushState.PUSHING;
+    }
+
+    PushStatus status() {
+        boolean complete = isComplete() && store.stored().verifiedOffset() == compared;
+        Optional<LeaderLog> log = context.mirror().pushes().log(id);
+        List<Notice> notes = new ArrayList<>();
+        if (state() == PushState.CHECKING && fencedForMs() > 0) {
+            notes.add(StatusCode.PUSH_FENCING.of(PushProgress.FENCE_MS / 1000));
+        }
+        if (retrying != null && push.writes()) {
+            notes.add(retrying);
+        }
+        return new PushStatus(
+                id,
+                lag.describe(log, state(), seen == null ? -1 : seen.startOffset(), confirmed, error(), notes),
+                compared,
+                log.map(found -> found.view().sizeInBytes()).orElse(-1L),
+                complete ? push.index() : -1);
+    }
+
+    LagMeters.Lag sampleLag() {
+        return lag.sample(confirmed);
+    }
+}

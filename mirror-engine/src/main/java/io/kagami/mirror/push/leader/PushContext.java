@@ -1,0 +1,138 @@
+package io.kagami.mirror.push.leader;
+
+import io.kagami.log.NotLocalException;
+import io.kagami.log.StaleViewException;
+import io.kagami.mirror.LeaderContext;
+import io.kagami.mirror.WriteLease;
+import io.kagami.mirror.copy.fetch.FlightBudget;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalPushes.LeaderLog;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.core.PushProgress;
+import io.kagami.mirror.source.RangeReader;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.TargetClient;
+import io.kagami.mirror.source.TargetLogs;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.apache.kafka.common.protocol.Errors;
+
+/** What the pushed partitions of one mirror share on this node. Used on the mirror's loop only. */
+final class PushContext {
+    /** A broker handles one request of a connection at a time, and its socket buffer limits each connection on a long link. */
+    private static final int CONNECTIONS_PER_BROKER = 8;
+
+    private record Slot(int broker, int number) {}
+
+    private final LeaderContext mirror;
+    private final TargetClient client;
+    private final TargetLogs logs;
+    private final PushWindow window;
+    private final WriteLease<PushWriter> lease;
+    private final LogComparer comparer;
+    private final Map<Slot, PushConnection> connections = new HashMap<>();
+    private final Map<Integer, Integer> lastSlots = new HashMap<>();
+
+    PushContext(LeaderContext mirror, SourceCluster cluster, FlightBudget budget, RangeReader ranges) {
+        this.mirror = mirror;
+        this.client = new TargetClient(new Flow(mirror.executor()), cluster);
+        this.logs = new TargetLogs(client);
+        this.window = new PushWindow(mirror, budget);
+        this.lease = new WriteLease<>(mirror, PushProgress.FENCE_MS / 2, PushWriter::pump, PushWriter::stop);
+        this.comparer = new LogComparer(this, ranges);
+    }
+
+    LeaderContext mirror() {
+        return mirror;
+    }
+
+    Flow flow() {
+        return client.flow();
+    }
+
+    TargetClient client() {
+        return client;
+    }
+
+    TargetLogs logs() {
+        return logs;
+    }
+
+    PushWindow window() {
+        return window;
+    }
+
+    WriteLease<PushWriter> lease() {
+        return lease;
+    }
+
+    LogComparer comparer() {
+        return comparer;
+    }
+
+    /**
+     * Any thread.
+     *
+     * @throws Refused if the log cannot be read now
+     */
+    LeaderLog log(MirrorPartition id) {
+        return mirror.pushes()
+                .log(id)
+                .orElseThrow(() -> new Refused(
+                        Errors.NOT_LEADER_OR_FOLLOWER.code(),
+                        "the log of " + id + " is offline, or its leader is changing"));
+    }
+
+    /** Runs a lookup in the partition's log, and repeats it after each download that it needs. */
+    <T> CompletableFuture<T> read(MirrorPartition id, Function<LeaderLog, T> work) {
+        return flow().on(NotLocalException.retry(
+                () -> work.apply(log(id)), mirror.pushes().readers()));
+    }
+
+    /** Runs work that waits for the downloads of the records from an offset on. It completes on the reader thread. */
+    <T> CompletableFuture<T> scan(MirrorPartition id, long fromOffset, Function<LeaderLog, T> work) {
+        return CompletableFuture.completedFuture(id)
+                .thenComposeAsync(
+                        same -> {
+                            LeaderLog log = log(id);
+                            return log.view().isLocalFrom(fromOffset)
+                                    ? CompletableFuture.completedFuture(work.apply(log))
+                                    : CompletableFuture.supplyAsync(
+                                            () -> despiteEviction(id, work),
+                                            mirror.pushes().bucketReaders());
+                        },
+                        mirror.pushes().readers());
+    }
+
+    /** The local segments of a view can be evicted while the work waits for a download. */
+    private <T> T despiteEviction(MirrorPartition id, Function<LeaderLog, T> work) {
+        while (true) {
+            LeaderLog log = log(id);
+            try {
+                return work.apply(log);
+            } catch (StaleViewException e) {
+                if (log(id).view().localStartOffset() == log.view().localStartOffset()) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /** Hands out a broker's connections in turn. */
+    PushConnection connection(int broker) {
+        int number = lastSlots.merge(broker, 1, (last, one) -> (last + one) % CONNECTIONS_PER_BROKER);
+        return connections.compute(
+                new Slot(broker, number),
+                (slot, open) -> open == null || open.isClosed() ? new PushConnection(this, broker) : open);
+    }
+
+    /** Frees connections and buffers. No write may be in flight. */
+    void trim() {
+        connections.values().forEach(PushConnection::close);
+        connections.clear();
+        window.trim();
+    }
+}

@@ -1,0 +1,327 @@
+package io.kagami.mirror.push.leader;
+
+import io.kagami.log.core.BatchHeader;
+import io.kagami.log.core.ControlRecord;
+import io.kagami.mirror.push.core.PushProgress;
+import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.RecordCursor;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.LongFunction;
+import java.util.function.LongToIntFunction;
+
+/** Compares what a {@code read_committed} consumer sees in one range of both logs. It blocks on this cluster's disk. Not thread-safe. */
+final class RecordComparison {
+    /** Bounds the keys that are looked up at once. */
+    private static final int SUSPECTS_MAX = 100_000;
+
+    /**
+     * Which differences compaction explains.
+     *
+     * @param producerId the push's, or {@link #NO_PRODUCER}
+     * @param sharedOffset below it, the target's batches are known to be copies, whoever wrote them
+     * @param exclusive whether any other producer's batch from there on is a difference
+     * @param sparseOffset below it, the target may lack records
+     * @param known the push that has written the target's log
+     * @param targetEnd where the push is about to continue, or {@link Long#MAX_VALUE} while it writes
+     */
+    record Rules(
+            long producerId,
+            long sharedOffset,
+            boolean exclusive,
+            long sparseOffset,
+            PushProgress known,
+            long targetEnd) {
+        static final long NO_PRODUCER = Long.MIN_VALUE;
+    }
+
+    /** This cluster's log. */
+    record Local(
+            long startOffset,
+            long lastStableOffset,
+            long compactedOffset,
+            long removedOffset,
+            LongToIntFunction epochAt,
+            LongFunction<Batches> reads) {}
+
+    /**
+     * @param equal the records that are equal in both logs
+     * @param equalEnd the offset after the last of them, or 0
+     * @param difference the first, or null
+     */
+    record Result(long nextOffset, long bytes, long targetRecords, long equal, long equalEnd, Notice difference) {
+        static Result at(long offset) {
+            return new Result(offset, 0, 0, 0, 0, null);
+        }
+
+        Result then(Result next) {
+            return new Result(
+                    next.nextOffset,
+                    bytes + next.bytes,
+                    targetRecords + next.targetRecords,
+                    equal + next.equal,
+                    Math.max(equalEnd, next.equalEnd),
+                    next.difference);
+        }
+    }
+
+    private final Rules rules;
+    private final Local local;
+    private final Decompression decompression = new Decompression();
+    private final Set<BatchView> onlyOnTarget = new LinkedHashSet<>();
+
+    /** By key, the last record that the target lacks, and that another replica may have compacted. */
+    private final Map<ByteBuffer, Long> suspects = new HashMap<>();
+
+    /** The records that the target has in gaps of the mirrored range, and that may not be the ones which were mirrored. */
+    private final List<Stray> strays = new ArrayList<>();
+
+    private record Stray(ByteBuffer key, long offset, BatchView batch) {}
+
+    /** Whether the compared range includes the end of what was mirrored. */
+    private boolean reachesStop;
+
+    /** On the first record that the target does not have yet; null until it is needed. */
+    private LogCursor unpushed;
+
+    private long targetRecords;
+    private long equal;
+    private long equalEnd;
+    private Notice difference;
+
+    RecordComparison(Rules rules, Local local) {
+        this.rules = rules;
+        this.local = local;
+    }
+
+    /** Compares from the offset to the end of the target's batches, but not beyond {@code to}. */
+    Result run(Batches target, long from, long to) {
+        try (decompression) {
+            return compare(target, from, to);
+        } finally {
+            unpushed = null;
+        }
+    }
+
+    private Result compare(Batches target, long from, long to) {
+        long end = Math.min(to, target.nextOffset());
+        reachesStop = end >= rules.known().origin().commonOffset();
+        LogCursor theirs = new LogCursor(decompression, offset -> target, from, end);
+
+        LogCursor ours = new LogCursor(
+                decompression, local.reads(), Math.max(from, localStart()), Math.min(end, local.lastStableOffset()));
+        while (theirs.offset() < end || ours.offset() < end) {
+            boolean onTarget = theirs.offset() <= ours.lastOffset();
+            boolean onLocal = ours.offset() <= theirs.lastOffset();
+            if (onTarget) {
+                checkTarget(theirs, onLocal ? ours : null);
+            }
+            if (onLocal && ours.isRecord() && !(onTarget && theirs.isRecord())) {
+                checkMissing(
+                        ours.record(),
+                        onTarget && theirs.batch().control() && theirs.batch().producerId() == rules.producerId());
+            }
+            long last = Math.min(theirs.lastOffset(), ours.lastOffset());
+            if (theirs.lastOffset() == last) {
+                theirs.next();
+            }
+            if (ours.lastOffset() == last) {
+                ours.next();
+            }
+        }
+        resolveStrays();
+        resolveSuspects();
+        return new Result(
+                end,
+                target.all().stream()
+                        .mapToLong(batch -> batch.view().sizeInBytes())
+                        .sum(),
+                targetRecords,
+                equal,
+                equalEnd,
+                difference);
+    }
+
+    /** The target's batches with records that would be lost with its topic. */
+    List<BatchView> onlyOnTarget() {
+        return onlyOnTarget.stream()
+                .sorted(Comparator.comparingLong(BatchView::baseOffset))
+                .toList();
+    }
+
+    /** @param ours null if this cluster has nothing at the offset */
+    private void checkTarget(LogCursor theirs, LogCursor ours) {
+        long offset = theirs.offset();
+        boolean pushed = theirs.batch().producerId() == rules.producerId();
+        boolean copy = pushed || offset < rules.sharedOffset();
+        if (!copy && rules.exclusive() && difference == null) {
+            difference = StatusCode.PUSH_FOREIGN_WRITE
+                    .of(offset)
+                    .with(
+                            "producerId",
+                            theirs.batch().producerId() < 0
+                                    ? null
+                                    : theirs.batch().producerId());
+        }
+        if (!theirs.isRecord()) {
+            // Compaction may have removed the records that a failover aborted.
+            if (!copy && ControlRecord.of(theirs.batch().bytes(), 0).type() == ControlRecord.COMMIT) {
+                differ(offset, "the target has committed a transaction of its own");
+            }
+            return;
+        }
+        targetRecords++;
+        if (ours != null && ours.hasRecord(theirs)) {
+            equal++;
+            equalEnd = offset + 1;
+        } else if (ours != null || !copy || offset >= local.lastStableOffset() || (pushed && isMisplaced(theirs))) {
+            onlyOnTarget.add(theirs.batch());
+            differ(
+                    offset,
+                    ours != null && ours.isRecord()
+                            ? "the records are not equal"
+                            : "only the target has a visible record");
+        } else if (pushed && isUnconfirmedGap(offset)) {
+            onlyOnTarget.add(theirs.batch());
+            difference = Objects.requireNonNullElse(difference, StatusCode.PUSH_UNVERIFIABLE.of(offset));
+        } else if (offset < local.startOffset() && !pushed) {
+            onlyOnTarget.add(theirs.batch());
+        } else if (!pushed && mayBeStray(theirs)) {
+            strays.add(new Stray(copyOf(theirs.record().key()), offset, theirs.batch()));
+        }
+    }
+
+    /**
+     * The old source may have lost its last records and used their offsets again. Each lookup reads this cluster's log, so it covers only
+     * another leader epoch than the mirrored one, and the last records.
+     */
+    private boolean mayBeStray(LogCursor theirs) {
+        long offset = theirs.offset();
+        return offset < rules.known().origin().commonOffset()
+                && theirs.record().key() != null
+                && (BatchHeader.leaderEpoch(theirs.batch().bytes(), 0)
+                                != local.epochAt().applyAsInt(offset)
+                        || (reachesStop && offset >= local.removedOffset()));
+    }
+
+    /** Compaction explains the gap if a later record has the key. */
+    private void resolveStrays() {
+        if (strays.isEmpty()) {
+            return;
+        }
+        Map<ByteBuffer, Long> last = new HashMap<>();
+        strays.forEach(stray -> last.put(stray.key(), stray.offset()));
+        removeReplaced(last, Collections.min(last.values()), local.lastStableOffset());
+        for (Stray stray : strays) {
+            if (last.containsKey(stray.key())) {
+                onlyOnTarget.add(stray.batch());
+                differ(stray.offset(), "only the target has the record, and no later one on this cluster has its key");
+            }
+        }
+    }
+
+    /** Removes each key that this cluster has at a higher offset within the range. */
+    private void removeReplaced(Map<ByteBuffer, Long> offsets, long from, long to) {
+        for (LogCursor later = new LogCursor(decompression, local.reads(), from, to);
+                later.offset() < to && !offsets.isEmpty();
+                later.next()) {
+            if (later.isRecord() && offsets.getOrDefault(later.record().key(), Long.MAX_VALUE) < later.offset()) {
+                offsets.remove(later.record().key());
+            }
+        }
+    }
+
+    private static ByteBuffer copyOf(ByteBuffer key) {
+        return ByteBuffer.allocate(key.remaining()).put(key).flip();
+    }
+
+    /** A new leader can still have records where its predecessor has written fillers. */
+    private long localStart() {
+        return Math.max(local.startOffset(), rules.known().origin().fillOffset());
+    }
+
+    /** Whether no response has placed the target's record, which this replica lacks. */
+    private boolean isUnconfirmedGap(long offset) {
+        return offset >= Math.max(localStart(), rules.known().confirmedOffset());
+    }
+
+    /** Of a pushed record where this cluster has a gap: whether it has taken the place of a marker, rather than been compacted here. */
+    private boolean isMisplaced(LogCursor theirs) {
+        RecordCursor record = theirs.record();
+        long offset = record.offset();
+        // Unconfirmed offsets are not compacted during a push, so only another replica can have had a record there.
+        boolean compactedFurther = local.compactedOffset()
+                > Math.max(offset, rules.known().compaction().lastOffset());
+        boolean removable = !isUnconfirmedGap(offset)
+                || compactedFurther
+                || (record.isTombstone() && offset < local.removedOffset());
+        if (unpushed == null) {
+            unpushed = new LogCursor(
+                    decompression, local.reads(), Math.max(rules.targetEnd(), localStart()), local.lastStableOffset());
+            while (!unpushed.isRecord() && unpushed.offset() < Long.MAX_VALUE) {
+                unpushed.next();
+            }
+        }
+        // If the target loses confirmed markers, the next batch lands too low.
+        return !removable || (offset >= localStart() && unpushed.hasRecord(theirs));
+    }
+
+    /** @param marked whether a marker of this push has the offset, which the target's compaction cannot explain */
+    private void checkMissing(RecordCursor record, boolean marked) {
+        boolean uncompacted = record.offset() >= rules.known().compaction().mostOffset();
+        // If the target loses its last records, the next markers take their place. The check after that error must look
+        // their keys up.
+        boolean doubtful = marked && (uncompacted || rules.targetEnd() != Long.MAX_VALUE);
+        if ((record.offset() < rules.sparseOffset() && !doubtful) || difference != null) {
+            return;
+        }
+        ByteBuffer key = record.key();
+        if (uncompacted || (marked && record.offset() < rules.known().origin().commonOffset())) {
+            lacks(record.offset());
+        } else if (key != null
+                && !(record.isTombstone()
+                        && record.offset() < rules.known().compaction().leastOffset())) {
+            suspects.put(copyOf(key), record.offset());
+            if (suspects.size() == SUSPECTS_MAX) {
+                resolveSuspects();
+            }
+        }
+    }
+
+    /** A record was rightly removed only if one with its key follows, in the range that the other replica had compacted and this one has not. */
+    private void resolveSuspects() {
+        if (suspects.isEmpty()) {
+            return;
+        }
+        long from = Math.max(Collections.min(suspects.values()), local.compactedOffset());
+        long to = Math.min(rules.known().compaction().mostOffset(), local.lastStableOffset());
+        removeReplaced(suspects, from, to);
+        suspects.values().stream().min(Long::compare).ifPresent(this::lacks);
+        suspects.clear();
+    }
+
+    private void lacks(long offset) {
+        differ(offset, "the target lacks the record");
+    }
+
+    static long offsetOf(Notice difference) {
+        return Long.parseLong(difference.values().get("offset"));
+    }
+
+    /** Strays and suspects are resolved after the records that follow them. */
+    private void differ(long offset, String reason) {
+        if (difference == null || offset < offsetOf(difference)) {
+            difference = StatusCode.PUSH_DIFFERS.of(offset, reason);
+        }
+    }
+}

@@ -1,0 +1,208 @@
+package io.kagami.mirror.runtime.coordinator;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.copy.start.Discovery;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.RoleFlags;
+import io.kagami.mirror.core.role.Verdict;
+import io.kagami.mirror.failover.stop.StopCommands;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.operation.CommandResults;
+import io.kagami.mirror.operation.TopicResults;
+import io.kagami.mirror.operation.TopicSelection;
+import io.kagami.mirror.peer.LeaderCalls;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.sync.Syncs;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Validates the topics of pause, resume and recover commands and stores their desired state. Used on the mirror's loop only. */
+final class MirrorCommands {
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final PartitionLeaders leaders;
+    private final Discovery discovery;
+    private final Syncs syncs;
+    private final StopCommands stops;
+    private final CommandResults outcomes;
+
+    MirrorCommands(
+            MirrorContext mirror,
+            SourceCluster source,
+            PartitionLeaders leaders,
+            Discovery discovery,
+            Syncs syncs,
+            StopCommands stops) {
+        this.stops = stops;
+        this.mirror = mirror;
+        this.source = source;
+        this.leaders = leaders;
+        this.discovery = discovery;
+        this.syncs = syncs;
+        this.outcomes = new CommandResults(mirror, source, leaders);
+    }
+
+    /** Realigns FAILED partitions. A topic without any is unchanged, which counts as success. */
+    void recover(TopicSelection selected, Set<Permit> permits, CompletableFuture<List<TopicResult>> response) {
+        boolean previewsRecopy = permits.contains(Permit.RECOPY) && permits.contains(Permit.DRY_RUN);
+        if (!permits.contains(Permit.ACCEPT_CONFIG) && !previewsRecopy) {
+            recheckAndRecover(selected, permits, response);
+            return;
+        }
+        mirror.onLoop(
+                previewsRecopy
+                        ? new RecopyPreview(mirror, source, leaders).of(selected.topics())
+                        : syncs.previewAcceptance(selected.names()),
+                removals -> Stages.forward(
+                        Stages.<List<TopicResult>>of(results -> recheckAndRecover(selected, permits, results))
+                                .thenApply(results -> results.stream()
+                                        .map(result -> TopicResults.plus(
+                                                result,
+                                                Stream.ofNullable(removals.get(result.topic()))
+                                                        .toList()))
+                                        .toList()),
+                        response),
+                response::completeExceptionally);
+    }
+
+    private void recheckAndRecover(
+            TopicSelection selected, Set<Permit> permits, CompletableFuture<List<TopicResult>> response) {
+        if (permits.contains(Permit.DRY_RUN)) {
+            recoverNow(selected, permits, response);
+            return;
+        }
+        Runnable recover =
+                () -> leaders.broadcast(LeaderCalls::recheckSource, () -> recoverNow(selected, permits, response));
+        if (source.isWrongCluster()) {
+            // The cluster id check failed, so it is repeated first.
+            source.recheckClusterId(recover, response::completeExceptionally);
+            discovery.run();
+        } else {
+            recover.run();
+        }
+    }
+
+    private void recoverNow(
+            TopicSelection selected, Set<Permit> permits, CompletableFuture<List<TopicResult>> response) {
+        List<TopicResult> results = new ArrayList<>(selected.refused());
+        List<String> toChange = new ArrayList<>();
+        List<String> toMirror = new ArrayList<>();
+        for (LocalTopic before : selected.topics()) {
+            // A pause or a stop may have been stored while the removals were counted.
+            LocalTopic topic = mirror.cluster().topic(before.name()).orElse(before);
+            Verdict verdict = mirror.decide(topic, permits.contains(Permit.RECOPY) ? Command.RECOPY : Command.RECOVER);
+            if (verdict.isRefused()) {
+                results.add(TopicResults.refused(topic.name(), verdict.cause()));
+                continue;
+            }
+            toChange.add(topic.name());
+            if (verdict.proceeds()) {
+                toMirror.add(topic.name());
+            }
+            boolean nothing = verdict.isUnchanged() && !permits.contains(Permit.ACCEPT_CONFIG);
+            results.add(new TopicResult(
+                    topic.name(),
+                    Errors.NONE.code(),
+                    nothing
+                            ? "the topic is paused and was not changed; resume it, then recover any failed partitions"
+                            : null));
+        }
+        if (permits.contains(Permit.DRY_RUN)) {
+            response.complete(results);
+            return;
+        }
+        // Partitions read the permits from this metadata record when they align.
+        Set<Permit> stored = RoleFlags.ofRecover(permits);
+        outcomes.stateEpochs(
+                toMirror,
+                before -> propose(toMirror, Desired.MIRRORING, stored, response, () -> {
+                    if (permits.contains(Permit.ACCEPT_CONFIG)) {
+                        syncs.acceptConfigs(toChange);
+                    }
+                    outcomes.await(toMirror, before, results, response);
+                }));
+    }
+
+    void pause(TopicSelection selected, CompletableFuture<List<TopicResult>> response) {
+        // A pause cancels a drain, also of a topic that it cannot pause.
+        Set<String> cancelled = stops.cancelDrains(selected.topics().stream()
+                .filter(LocalTopic::isForwarded)
+                .map(LocalTopic::name)
+                .collect(Collectors.toSet()));
+        List<TopicResult> results = new ArrayList<>(selected.refused());
+        List<String> toPause = new ArrayList<>();
+        for (LocalTopic topic : selected.topics()) {
+            Verdict verdict = mirror.decide(topic, Command.PAUSE);
+            results.add(
+                    verdict.isRefused() && cancelled.contains(topic.name())
+                            ? TopicResults.invalidState(topic.name(), StatusCode.DRAIN_CANCELLED.of())
+                            : result(topic, verdict, "the topic was already paused", toPause));
+        }
+        propose(
+                toPause,
+                Desired.PAUSED,
+                Set.of(),
+                response,
+                () -> outcomes.await(List.of(), Map.of(), results, response));
+    }
+
+    void resume(TopicSelection selected, CompletableFuture<List<TopicResult>> response) {
+        List<TopicResult> results = new ArrayList<>(selected.refused());
+        List<String> toResume = new ArrayList<>();
+        for (LocalTopic topic : selected.topics()) {
+            Verdict verdict = mirror.decide(topic, Command.RESUME);
+            String rule = mirror.config().exclude().excludedBy(topic.name());
+            results.add(
+                    verdict.proceeds() && rule != null
+                            ? TopicResult.of(topic.name(), Errors.INVALID_REQUEST, StatusCode.STAYS_PAUSED.of(rule))
+                            : result(topic, verdict, "the topic was not paused", toResume));
+        }
+        propose(
+                toResume,
+                Desired.MIRRORING,
+                Set.of(),
+                response,
+                () -> outcomes.await(toResume, Map.of(), results, response));
+    }
+
+    /** Adds the topic to {@code changed} if the command proceeds. */
+    private static TopicResult result(LocalTopic topic, Verdict verdict, String unchanged, List<String> changed) {
+        if (verdict.isRefused()) {
+            return TopicResults.refused(topic.name(), verdict.cause());
+        }
+        if (verdict.proceeds()) {
+            changed.add(topic.name());
+        }
+        return new TopicResult(topic.name(), Errors.NONE.code(), verdict.proceeds() ? null : unchanged);
+    }
+
+    private void propose(
+            List<String> topics,
+            Desired to,
+            Set<Permit> permits,
+            CompletableFuture<List<TopicResult>> response,
+            Runnable then) {
+        if (topics.isEmpty()) {
+            then.run();
+            return;
+        }
+        CompletionStage<Void> proposal = mirror.cluster().setDesired(mirror.name(), topics, to, permits);
+        if (permits.contains(Permit.RECOPY)) {
+            stops.onRecopyProposed(topics, proposal);
+        }
+        mirror.onLoop(proposal, done -> then.run(), response::completeExceptionally);
+    }
+}

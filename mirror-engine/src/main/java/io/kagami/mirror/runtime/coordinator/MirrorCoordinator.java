@@ -1,0 +1,522 @@
+package io.kagami.mirror.runtime.coordinator;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.copy.lag.LagCheckpoints;
+import io.kagami.mirror.copy.lag.LagMemory;
+import io.kagami.mirror.copy.start.Discovery;
+import io.kagami.mirror.copy.start.StartCommand;
+import io.kagami.mirror.copy.start.TopicStarter;
+import io.kagami.mirror.core.OperationRequest;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.SourceCommit;
+import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.cut.coordinator.ConsistentCuts;
+import io.kagami.mirror.cut.core.PartitionCut;
+import io.kagami.mirror.failover.core.OffsetGap;
+import io.kagami.mirror.failover.restore.MovedTopics;
+import io.kagami.mirror.failover.restore.RestoreCommand;
+import io.kagami.mirror.failover.restore.Restores;
+import io.kagami.mirror.failover.stop.Assessor;
+import io.kagami.mirror.failover.stop.Defects;
+import io.kagami.mirror.failover.stop.Receipts;
+import io.kagami.mirror.failover.stop.StopCommands;
+import io.kagami.mirror.failover.tail.CommitCheck;
+import io.kagami.mirror.failover.tail.TailSalvage;
+import io.kagami.mirror.failover.tail.TailWatch;
+import io.kagami.mirror.failover.tail.Tails;
+import io.kagami.mirror.forward.coordinator.ForwardCommand;
+import io.kagami.mirror.forward.coordinator.ForwardReport;
+import io.kagami.mirror.forward.coordinator.ForwardReports;
+import io.kagami.mirror.forward.coordinator.Switchovers;
+import io.kagami.mirror.inspect.CutWatch;
+import io.kagami.mirror.inspect.Descriptions;
+import io.kagami.mirror.inspect.ReadinessCheck;
+import io.kagami.mirror.inspect.SourceInspection;
+import io.kagami.mirror.inspect.StartPlan;
+import io.kagami.mirror.inspect.TopicVerification;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.operation.Operation;
+import io.kagami.mirror.operation.Operations;
+import io.kagami.mirror.operation.TopicResults;
+import io.kagami.mirror.operation.TopicSelection;
+import io.kagami.mirror.peer.CoordinatorCalls;
+import io.kagami.mirror.peer.MirrorPeers;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LagStore;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalPushes.PushedTopic;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.coordinator.Pushes;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.FinalLog;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.status.TotalLag;
+import io.kagami.mirror.sync.Syncs;
+import io.kagami.mirror.sync.acls.core.SourceLogins;
+import io.kagami.mirror.sync.configs.ConfigSync;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.SourceCheck;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
+import io.kagami.protocol.status.MirrorOperation;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.SyncNotes;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The entry point of this package: the work that runs once per mirror, whichever brokers lead its partitions. Used on the mirror's loop only. */
+public final class MirrorCoordinator implements CoordinatorCalls {
+    private static final Set<MirrorOperation.Kind> WHILE_FROZEN =
+            Set.of(MirrorOperation.Kind.STOP, MirrorOperation.Kind.PUSH, MirrorOperation.Kind.HANDOVER);
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final PartitionLeaders leaders;
+    private final Syncs syncs;
+    private final TopicStarter starter;
+    private final Discovery discovery;
+    private final Assessor assessor;
+    private final Receipts receipts;
+    private final ConsistentCuts cuts;
+    private final CutWatch cutWatch;
+    private final LagMemory lags;
+    private final LagCheckpoints checkpoints;
+    private final TailWatch tailWatch;
+    private final TailSalvage tailSalvage;
+    private final CommitCheck commitCheck;
+    private final StopCommands stops;
+    private final MirrorCommands commands;
+    private final Descriptions descriptions;
+    private final Operations operations;
+    private final Restores restores;
+    private final Pushes pushes;
+    private final ForwardCommand forwards;
+    private final Switchovers switchovers;
+
+    public MirrorCoordinator(
+            int term, MirrorContext mirror, SourceCluster source, MirrorPeers peers, ConfigSync configs) {
+        this.mirror = mirror;
+        this.source = source;
+        this.leaders = new PartitionLeaders(mirror, peers);
+        this.lags = new LagMemory(mirror);
+        this.syncs = new Syncs(mirror, source, leaders, configs, lags::nowMs);
+        this.starter = new TopicStarter(
+                mirror,
+                source,
+                leaders::previewTruncation,
+                configs.sourceConfigs(),
+                syncs.aclGate(),
+                this::beforeRejoin);
+        this.discovery = new Discovery(mirror, source, leaders, starter);
+        syncs.covered().discoverWith(discovery::run);
+        this.checkpoints = new LagCheckpoints(mirror, source, leaders, syncs, lags);
+        this.cuts = new ConsistentCuts(mirror, source, leaders, syncs, this::hasReceipt, discovery::run);
+        this.cutWatch = new CutWatch(mirror, cuts);
+        this.assessor = new Assessor(mirror, source, leaders, syncs, lags, cuts);
+        this.receipts = new Receipts(
+                mirror, source, leaders, syncs, lags, assessor, discovery.missingTopics(), this::onReceipt);
+        Tails tails = new Tails(mirror, source, peers, receipts);
+        this.tailWatch = new TailWatch(mirror, source, tails);
+        this.tailSalvage = new TailSalvage(mirror, source, tails);
+        this.commitCheck = new CommitCheck(mirror, source, receipts);
+
+        this.switchovers =
+                new Switchovers(mirror, term, source, leaders, new ForwardReports(leaders, syncs::groupsOnSource));
+        this.stops = new StopCommands(mirror, source, leaders, discovery, syncs, assessor, receipts, switchovers);
+        this.forwards = new ForwardCommand(mirror, term, source, leaders, stops::cancelDrains);
+        this.commands = new MirrorCommands(mirror, source, leaders, discovery, syncs, stops);
+        this.restores = new Restores(mirror, source, leaders, syncs.failoverChanges());
+        this.pushes = new Pushes(mirror, term, source.asTarget(), peers, syncs, tails, this::beforeRejoin);
+        this.operations = new Operations(mirror, term, this::command);
+        this.descriptions = new Descriptions(mirror, source, assessor, receipts, tails::sourceEnds);
+    }
+
+    public void begin(LagStore.Checkpoint storedLag, Map<String, ByteBuffer> coveredRows) {
+        checkpoints.begin(storedLag);
+        discovery.run();
+        receipts.begin();
+        tailWatch.begin();
+        Defects.review(mirror, leaders);
+        syncs.begin(coveredRows);
+        cuts.configured();
+        cutWatch.configured();
+        operations.resume();
+        onMetadata();
+    }
+
+    public void onMetadata() {
+        restores.wake();
+        pushes.onMetadata();
+        syncs.onMetadata();
+        switchovers.onMetadata();
+    }
+
+    /** Stores the present lag for the next coordinator. */
+    public CompletionStage<Void> checkpoint() {
+        return checkpoints.request();
+    }
+
+    public void configured() {
+        pushes.configured();
+        syncs.configured();
+        discovery.configured();
+        cuts.configured();
+        cutWatch.configured();
+    }
+
+    @Override
+    public CompletionStage<MirrorOperation> submit(OperationRequest request) {
+        if (request.kind() == MirrorOperation.Kind.STOP && request.isDryRun()) {
+            checkpoints.request(); // The operator decides by these figures.
+        }
+        return operations.submit(request);
+    }
+
+    private Runnable command(Operation operation) {
+        if (!WHILE_FROZEN.contains(operation.request().kind())) {
+            mirror.refuseIfFrozen();
+        }
+        return switch (operation.request().kind()) {
+            case START -> new StartCommand(mirror, source, leaders, starter, syncs.failoverChanges(), operation);
+            case RESTORE ->
+                new RestoreCommand(
+                        mirror,
+                        starter,
+                        syncs.failoverChanges(),
+                        restores,
+                        new MovedTopics(mirror, leaders),
+                        operation);
+            case STOP, DRAIN -> stops.command(operation);
+            case PUSH -> pushes.push(operation);
+            case HANDOVER -> pushes.handOver(operation);
+            case UNKNOWN ->
+                throw new Refused(
+                        Errors.UNSUPPORTED_VERSION.code(),
+                        "The mirror's coordinator does not support this operation. Finish the upgrade of all nodes.");
+        };
+    }
+
+    @Override
+    public CompletionStage<List<MirrorOperation>> operations(String id) {
+        return CompletableFuture.completedFuture(
+                id == null ? operations.list() : operations.find(id).stream().toList());
+    }
+
+    @Override
+    public CompletionStage<List<TopicResult>> pause(List<String> topics, List<String> exclude) {
+        return onCurrentMetadata(Command.PAUSE, topics, exclude, pushes::pause, commands::pause);
+    }
+
+    @Override
+    public CompletionStage<List<TopicResult>> resume(List<String> topics, List<String> exclude) {
+        return onCurrentMetadata(Command.RESUME, topics, exclude, pushes::resume, commands::resume);
+    }
+
+    @Override
+    public CompletionStage<List<TopicResult>> recover(List<String> topics, List<String> exclude, Set<Permit> permits) {
+        boolean sparesHeld = !permits.contains(Permit.ACCEPT_CONFIG)
+                && Stream.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY)
+                        .anyMatch(permits::contains);
+        return onCurrentMetadata(
+                Command.RECOVER,
+                topics,
+                exclude,
+                pushed -> permits.contains(Permit.DRY_RUN)
+                        ? CompletableFuture.completedFuture(pushed.stream()
+                                .map(topic -> TopicResults.ok(topic.name()))
+                                .toList())
+                        : pushes.recover(pushed),
+                (selected, results) -> commands.recover(
+                        sparesHeld ? selected.withoutHeld(mirror, topics) : selected, permits, results));
+    }
+
+    @Override
+    public CompletionStage<List<TopicResult>> forward(TopicRequest request) {
+        return onCurrentMetadata(
+                Command.FORWARD,
+                request.topics(),
+                request.exclude(),
+                pushed -> CompletableFuture.completedFuture(pushed.stream()
+                        .filter(topic -> request.topics().contains(topic.name()))
+                        .flatMap(topic -> mirror.cluster().topic(topic.name()).stream())
+                        .map(topic -> TopicResults.refused(
+                                topic.name(),
+                                mirror.decide(topic, Command.FORWARD).cause()))
+                        .toList()),
+                (selected, results) -> Stages.forward(
+                        forwards.run(selected.topics(), request.permits())
+                                .thenApply(own -> concat(own, selected.refused())),
+                        results));
+    }
+
+    @Override
+    public CompletionStage<List<TopicResult>> salvage(TopicRequest request) {
+        mirror.refuseIfFrozen();
+        return tailSalvage.run(request).whenComplete((results, failure) -> tailWatch.publish());
+    }
+
+    @Override
+    public CompletionStage<SourceCommit> checkCommit(String transactionalId, long producerId, int epoch) {
+        return commitCheck.run(transactionalId, producerId, epoch);
+    }
+
+    /** A command that finds nothing to change commits no metadata record, so a deposed coordinator would report success from stale metadata. */
+    private CompletionStage<List<TopicResult>> onCurrentMetadata(
+            Command command,
+            List<String> topics,
+            List<String> exclude,
+            Function<List<PushedTopic>, CompletableFuture<List<TopicResult>>> onPushed,
+            BiConsumer<TopicSelection, CompletableFuture<List<TopicResult>>> onMirrored) {
+        CompletableFuture<List<TopicResult>> results = new CompletableFuture<>();
+        mirror.onLoop(
+                mirror.leadership().catchUp(),
+                current -> {
+                    try {
+                        TopicSelection selected = TopicSelection.withPushes(mirror, topics, exclude)
+                                .mirrored(mirror, command, topics);
+                        if (command != Command.PAUSE && !selected.topics().isEmpty()) {
+                            mirror.refuseIfFrozen();
+                        }
+                        Stages.forward(
+                                Stages.<List<TopicResult>>of(own -> onMirrored.accept(selected, own))
+                                        .thenCombine(onPushed.apply(selected.pushed()), MirrorCoordinator::concat),
+                                results);
+                    } catch (Refused e) {
+                        results.completeExceptionally(e);
+                    }
+                },
+                results::completeExceptionally);
+        return results;
+    }
+
+    @Override
+    public CompletionStage<MirrorDescription> describe(boolean withPartitions) {
+        CompletableFuture<MirrorDescription> response = new CompletableFuture<>();
+        CompletionStage<Void> counted = mirror.ledger().refreshCount(mirror.name());
+        Runnable describe = () -> leaders.statusesOfAllBrokers(
+                mirror.topicNames(),
+                statuses -> mirror.whenDone(
+                        counted, done -> response.complete(description(statuses, withPartitions)), failure -> {
+                            List<Notice> notes = new ArrayList<>(statuses.notes());
+                            notes.add(StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
+                            response.complete(
+                                    description(new StatusSnapshot(statuses.byTopic(), notes), withPartitions));
+                        }));
+        if (withPartitions) {
+            syncs.compareGroups(describe);
+        } else {
+            describe.run();
+        }
+        return response.thenCombine(
+                        pushes.describe(mirror.pushes().of(mirror.name()), withPartitions),
+                        MirrorDescription::withPushes)
+                .thenCombine(
+                        switchovers.reports().of(mirror.cluster().topicsOf(mirror.name())),
+                        (description, reports) -> description.withForwards(reports.values().stream()
+                                .map(ForwardReport::describe)
+                                .toList()));
+    }
+
+    private static <T> List<T> concat(List<T> first, List<T> second) {
+        return Stream.concat(first.stream(), second.stream()).toList();
+    }
+
+    @Override
+    public CompletionStage<TotalLag> lag() {
+        return Stages.of(response -> leaders.lag(response::complete));
+    }
+
+    private MirrorDescription description(StatusSnapshot statuses, boolean withPartitions) {
+        lags.observe(statuses);
+        return descriptions.of(
+                lags.recall(statuses),
+                withPartitions,
+                Stream.of(
+                                tailWatch.notes(),
+                                starter.notes(),
+                                discovery.notes(),
+                                ForwardCommand.laterTopics(mirror.cluster().topicsOf(mirror.name())),
+                                pushes.notes(mirror.pushes().of(mirror.name())))
+                        .flatMap(List::stream)
+                        .toList(),
+                syncs.held(),
+                Stream.of(syncs.report().stream(), syncs.quotas().report().stream(), drains())
+                        .flatMap(reports -> reports)
+                        .toList());
+    }
+
+    @Override
+    public CompletionStage<SourceCheck> checkSource() {
+        return Stages.of(response -> new SourceInspection(
+                        mirror, source, mirror::covers, result -> response.complete(result.check()))
+                .start());
+    }
+
+    @Override
+    public CompletionStage<PlanClusterMirrorResponse> plan(TopicRequest start) {
+        return Stages.of(
+                response -> new StartPlan(mirror, source, leaders::previewTruncation, start, response).begin());
+    }
+
+    @Override
+    public CompletionStage<CheckClusterMirrorResponse> check(TopicRequest request, long maxLagMs) {
+        return Stages.of(response -> new ReadinessCheck(
+                        mirror,
+                        source,
+                        leaders,
+                        syncs,
+                        discovery,
+                        assessor,
+                        descriptions,
+                        tailWatch,
+                        request,
+                        maxLagMs,
+                        response)
+                .begin());
+    }
+
+    @Override
+    public CompletionStage<Optional<SourceLogins>> logins(TopicRequest request) {
+        TopicSelection selection = TopicSelection.withPushes(mirror, request.topics(), request.exclude());
+        List<String> topics = selection.topics().stream()
+                .filter(topic -> topic.role().isMirrored())
+                .map(LocalTopic::name)
+                .toList();
+        return topics.isEmpty()
+                ? CompletableFuture.completedFuture(Optional.of(concat(
+                                selection.names(),
+                                selection.pushed().stream()
+                                        .map(PushedTopic::name)
+                                        .toList()))
+                        .filter(names -> !names.isEmpty())
+                        .map(syncs.accounts()::afterFailover))
+                : syncs.accounts().read(topics).thenApply(Optional::of);
+    }
+
+    @Override
+    public CompletionStage<VerifyMirrorTopicsResponse> verify(TopicRequest request) {
+        TopicSelection selection = TopicSelection.withPushes(mirror, request.topics(), request.exclude());
+        if (mirror.isFrozen()
+                && selection.topics().isEmpty()
+                && selection.refused().isEmpty()) {
+            return pushes.verify(selection.pushed());
+        }
+        mirror.refuseIfFrozen();
+        return Stages.<VerifyMirrorTopicsResponse>of(
+                        response -> new TopicVerification(mirror, source, leaders, syncs, selection, response).begin())
+                .thenCombine(
+                        pushes.verify(selection.pushed()),
+                        (mirrored, pushed) -> new VerifyMirrorTopicsResponse(
+                                (short) 0,
+                                null,
+                                concat(mirrored.ranges(), pushed.ranges()),
+                                concat(mirrored.findings(), pushed.findings())));
+    }
+
+    @Override
+    public CompletionStage<Void> mirroringStarted() {
+        restores.wake();
+        return Stages.after(syncs::mirroring);
+    }
+
+    @Override
+    public CompletionStage<Void> topicUnknown(String topic) {
+        return Stages.after(() -> discovery.suspect(topic));
+    }
+
+    @Override
+    public CompletionStage<Void> beforeWritable(List<FinalLog> logs) {
+        return cuts.beforeWritable(logs).thenCompose(done -> syncs.passOffsetGaps(logs));
+    }
+
+    @Override
+    public CompletionStage<Map<MirrorPartition, OffsetGap>> gapsOf(List<MirrorPartition> partitions) {
+        return assessor.gaps().of(partitions);
+    }
+
+    @Override
+    public CompletionStage<Map<MirrorPartition, PartitionCut>> cutOf(List<MirrorPartition> partitions) {
+        return cuts.cutOf(partitions);
+    }
+
+    @Override
+    public CompletionStage<Void> cutMissed(Notice problem) {
+        return cuts.onMissed(problem);
+    }
+
+    @Override
+    public CompletionStage<Void> beforePadding(MirrorPartition id, long startOffset, long endOffset) {
+        return cuts.beforePadding(id, startOffset)
+                .thenCompose(done -> syncs.covered().beforePadding(id, endOffset));
+    }
+
+    @Override
+    public CompletionStage<Void> beforeRepair(MirrorPartition id) {
+        return cuts.beforeRepair(id);
+    }
+
+    @Override
+    public CompletionStage<Void> writable(List<String> topics) {
+        return Stages.after(() -> topics.forEach(receipts::onWritable));
+    }
+
+    private Stream<MirrorSync> drains() {
+        return operations.list().stream()
+                .filter(operation -> operation.kind() == MirrorOperation.Kind.DRAIN
+                        && operation.state() != MirrorOperation.State.STOPPING)
+                .map(MirrorOperation::waitingFor)
+                .filter(Objects::nonNull)
+                .map(reason -> new MirrorSync(
+                        "drain",
+                        "DRAINING",
+                        null,
+                        -1,
+                        List.of(reason.text()),
+                        new SyncNotes(List.of(reason), List.of(), List.of())));
+    }
+
+    private boolean hasReceipt(LocalTopic topic) {
+        return receipts.of(topic) != null;
+    }
+
+    private CompletableFuture<Void> beforeRejoin(String name) {
+        return mirror.cluster()
+                .topic(name)
+                .filter(topic -> !topic.role().isWrittenByMirror())
+                .map(topic ->
+                        cuts.forget(topic).thenCompose(left -> syncs.covered().forget(topic.topicId())))
+                .orElseGet(() -> CompletableFuture.completedFuture(null));
+    }
+
+    private void onReceipt(String topic) {
+        stops.onReceipt(topic);
+    }
+
+    /** Requests in progress get no response from this coordinator. */
+    public void close() {
+        discovery.close();
+        operations.close();
+        receipts.close();
+        cuts.close();
+        cutWatch.close();
+        syncs.close();
+    }
+}

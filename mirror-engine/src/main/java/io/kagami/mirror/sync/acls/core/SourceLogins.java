@@ -1,0 +1,81 @@
+package io.kagami.mirror.sync.acls.core;
+
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclDecision;
+import io.kagami.protocol.acl.AclResource;
+import io.kagami.protocol.security.ClientName;
+import io.kagami.protocol.security.LoginMethod;
+import io.kagami.protocol.status.Notice;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * What a mirror's coordinator knows about the clients of some topics. A part that is unknown is null.
+ *
+ * @param grantees the principals with a right on the topics on the source, or else by the synced ACLs; {@code User:*} stands for all
+ * @param authorizer false if the source is known to have none
+ * @param destinationGrantees the same on the destination, without its super users
+ * @param missingRights see {@link MissingRights}
+ * @param superUsers those of the destination
+ * @param users the mechanisms of each SCRAM user
+ * @param methods those of one source broker
+ * @param ownMethod the mirror's
+ * @param ownName the mirror's
+ * @param unread why parts are unknown or outdated
+ * @param failedOver whether the topics no longer follow the source
+ */
+public record SourceLogins(
+        Set<String> grantees,
+        boolean authorizer,
+        Set<String> destinationGrantees,
+        Map<String, List<String>> missingRights,
+        Set<String> superUsers,
+        Map<String, List<String>> users,
+        List<LoginMethod> methods,
+        LoginMethod ownMethod,
+        ClientName ownName,
+        List<Notice> unread,
+        boolean failedOver) {
+
+    /** The principals that may do something with one of the topics from some host. */
+    public static Set<String> granteesOf(Collection<Acl> acls, Collection<String> topics, boolean allowIfNoAcl) {
+        AclIndex index = new AclIndex(AclResource.TOPIC, acls);
+        Set<String> found = new TreeSet<>();
+        for (String topic : topics) {
+            if (allowIfNoAcl && !index.covers(topic)) {
+                found.add(Acl.ANY_USER);
+            }
+            List<Acl> denies = index.covering(topic).filter(Acl::denies).toList();
+            index.covering(topic)
+                    .filter(acl -> !acl.denies() && !found.contains(acl.principal()) && takesEffect(acl, denies))
+                    .forEach(acl -> found.add(acl.principal()));
+        }
+        return found;
+    }
+
+    private static boolean takesEffect(Acl allow, List<Acl> denies) {
+        Stream<Acl> applying = denies.stream()
+                .filter(deny -> deny.principal().equals(allow.principal())
+                        || deny.principal().equals(Acl.ANY_USER));
+        return AclDecision.allowsMore(
+                allow, List.of(), Stream.concat(Stream.of(allow), applying).toList());
+    }
+
+    /** Whether the principal is the mirror's own, or matches {@code logins.exclude}. */
+    public static boolean isExempt(String principal, ClientName ownName, TopicSelector excluded) {
+        String user = userOf(principal);
+        return (ownName != null && ownName.matches(user))
+                || excluded.includes(Printable.shorten(user))
+                || excluded.includes(Printable.shorten(principal));
+    }
+
+    public static String userOf(String principal) {
+        return principal.startsWith("User:") ? principal.substring("User:".length()) : principal;
+    }
+}

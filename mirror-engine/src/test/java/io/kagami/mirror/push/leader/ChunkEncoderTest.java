@@ -1,0 +1,203 @@
+package io.kagami.mirror.push.leader;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kagami.protocol.records.BatchBuilder;
+import io.kagami.protocol.records.Codec;
+import io.kagami.protocol.records.InflationLimit;
+import io.kagami.protocol.records.MalformedRecords;
+import io.kagami.protocol.records.PlainBatches;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
+import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.CompressionType;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Test;
+
+class ChunkEncoderTest {
+    private final ChunkEncoder encoder = new ChunkEncoder(() -> ByteBuffer.allocateDirect(ChunkEncoder.SLAB_BYTES));
+
+    /** Kafka's classes write the log, and read what a broker would append. */
+    @Test
+    void everyOffsetIsWrittenOnceAndTheVisibleRecordsKeepTheirs() {
+        for (int seed = 0; seed < 300; seed++) {
+            Random random = new Random(seed);
+            ByteBuffer log = ByteBuffer.allocate(1 << 20);
+            List<AbortedTransaction> aborted = new ArrayList<>();
+            NavigableMap<Long, SimpleRecord> visible = new TreeMap<>();
+            long end = 0;
+            CompressionType codec = CompressionType.forId(seed % 5);
+            for (int i = random.nextInt(40); i >= 0; i--) {
+                end = appendBatch(random, codec, end, log, aborted, visible);
+            }
+            long from = random.nextBoolean() ? 0 : random.nextLong(end);
+
+            assertThat(push(Batches.of(log.flip(), next -> aborted, end), from, 100 << random.nextInt(8)))
+                    .as("seed %d", seed)
+                    .isEqualTo(visible.tailMap(from));
+        }
+    }
+
+    @Test
+    void aBatchThatIsLargeOnlyAfterDecompressionIsNotMerged() {
+        ByteBuffer log = ByteBuffer.allocate(1 << 20);
+        Map<Long, SimpleRecord> visible = new TreeMap<>();
+        for (long offset = 0; offset < 14; offset += 2) {
+            SimpleRecord record = new SimpleRecord(offset, new byte[offset == 6 ? InflationLimit.bytesMax() / 30 : 1]);
+            log.put(MemoryRecords.withRecords(offset, Compression.zstd().build(), record, record)
+                    .buffer());
+            visible.putAll(Map.of(offset, record, offset + 1, record));
+        }
+        Batches batches = Batches.of(log.flip(), next -> List.of(), 14);
+
+        assertThat(encoder.encode(batches, 0, 100_000).writes())
+                .map(Write::count)
+                .containsExactly(6L, 2L, 6L);
+        assertThat(push(batches, 0, 100_000)).isEqualTo(visible);
+    }
+
+    private static long appendBatch(
+            Random random,
+            CompressionType codec,
+            long from,
+            ByteBuffer log,
+            List<AbortedTransaction> aborted,
+            Map<Long, SimpleRecord> visible) {
+        int kind = random.nextInt(16);
+        byte magic = (byte) (codec == CompressionType.ZSTD ? 2 : Math.min(kind, 2));
+        boolean transactional = kind == 2 || kind == 3;
+        long offset = from + (kind == 4 ? random.nextInt(60_000) : 0);
+        MemoryRecordsBuilder builder = MemoryRecords.builder(
+                ByteBuffer.allocate(1024),
+                magic,
+                Compression.of(codec).build(),
+                kind == 5 ? TimestampType.LOG_APPEND_TIME : TimestampType.CREATE_TIME,
+                offset,
+                77,
+                transactional ? 9 : -1,
+                (short) (transactional ? 3 : -1),
+                transactional ? 0 : -1,
+                transactional,
+                11);
+        for (int i = random.nextInt(kind == 6 ? 80 : 6); i >= 0; i--) {
+            offset += kind == 6 ? random.nextInt(3) : 0;
+            Header[] headers = magic == 2 && random.nextBoolean()
+                    ? new Header[] {new RecordHeader("h", bytes(random))}
+                    : new Header[0];
+            builder.appendWithOffset(
+                    offset++, new SimpleRecord(random.nextLong(1L << 42), bytes(random), bytes(random), headers));
+        }
+        MemoryRecords batch = builder.build();
+        log.put(batch.buffer());
+        if (kind == 2) {
+            aborted.add(new AbortedTransaction().setProducerId(9).setFirstOffset(from));
+        } else {
+            batch.records().forEach(record -> visible.put(record.offset(), new SimpleRecord(record)));
+        }
+        if (transactional) {
+            log.put(BatchBuilder.endTxnMarker(offset++, 0, 11, 9, (short) 3, kind == 3, 0));
+        }
+        return offset;
+    }
+
+    private static byte[] bytes(Random random) {
+        byte[] bytes = new byte[random.nextInt(30)];
+        random.nextBytes(bytes);
+        return random.nextInt(5) == 0 ? null : bytes;
+    }
+
+    private Map<Long, SimpleRecord> push(Batches log, long from, int batchBytes) {
+        Map<Long, SimpleRecord> target = new TreeMap<>();
+        long end = from;
+        while (end < log.nextOffset()) {
+            long position = end;
+            Batches read = new Batches(
+                    log.all().stream()
+                            .filter(batch -> batch.view().lastOffset() >= position)
+                            .toList(),
+                    log.nextOffset());
+            for (Write write : encoder.encode(read, end, batchBytes).writes()) {
+                assertThat(write.offset()).isEqualTo(end);
+                end += write.isMarkers() ? write.count() : append(write, target);
+            }
+            assertThat(end).isGreaterThan(position).isLessThanOrEqualTo(log.nextOffset());
+        }
+        return target;
+    }
+
+    private static long append(Write write, Map<Long, SimpleRecord> target) {
+        RecordBatch batch = MemoryRecords.readableRecords(PlainBatches.stamp(write.batch(), 5, (short) 0, 8))
+                .firstBatch();
+        batch.ensureValid();
+        assertThat(List.<Object>of(
+                        batch.producerId(),
+                        batch.producerEpoch(),
+                        batch.baseSequence(),
+                        batch.isTransactional(),
+                        batch.timestampType(),
+                        batch.nextOffset()))
+                .containsExactly(5L, (short) 0, 8, false, TimestampType.CREATE_TIME, write.count());
+        batch.forEach(record -> target.put(write.offset() + record.offset(), new SimpleRecord(record)));
+        return batch.countOrNull();
+    }
+
+    @Test
+    void smallBatchesOfABacklogAreMerged() {
+        ByteBuffer log = ByteBuffer.allocate(1 << 20);
+        IntStream.range(0, 50)
+                .forEach(offset -> log.put(new BatchBuilder(Codec.NONE)
+                        .baseOffset(offset)
+                        .append(1, null, new byte[16_000])
+                        .build()));
+
+        assertThat(encoder.encode(Batches.of(log.flip(), next -> List.of(), 50), 0, 500_000)
+                        .writes())
+                .extracting(Write::count)
+                .containsExactly(31L, 19L);
+    }
+
+    @Test
+    void aCorruptBatchGetsNoNewChecksum() {
+        ByteBuffer batch = new BatchBuilder(Codec.NONE)
+                .append(1, null, new byte[100])
+                .build()
+                .put(100, (byte) 1);
+
+        assertThatThrownBy(() -> Batches.of(batch, next -> List.of(), 1)).isInstanceOf(MalformedRecords.class);
+    }
+
+    @Test
+    void fillersEndAtTheLogStartOffset() {
+        Map<Long, SimpleRecord> target = new TreeMap<>();
+
+        assertThat(append(encoder.fill(7, 10, 1_000_000).writes().get(0), target))
+                .isEqualTo(3);
+        assertThat(target).containsOnlyKeys(7L, 8L, 9L);
+    }
+
+    @Test
+    void aCorruptBaseOffsetHidesNoRecord() {
+        ByteBuffer log = ByteBuffer.allocate(1024);
+        IntStream.of(4, 1, 6)
+                .forEach(offset -> log.put(new BatchBuilder(Codec.NONE)
+                        .baseOffset(offset)
+                        .append(1, null, new byte[1])
+                        .build()));
+
+        assertThatThrownBy(() -> Batches.of(log.flip(), next -> List.of(), 7)).isInstanceOf(MalformedRecords.class);
+    }
+}

@@ -1,0 +1,140 @@
+package io.kagami.mirror.push.leader;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.log.core.BatchHeader;
+import io.kagami.mirror.push.core.PushProgress;
+import io.kagami.protocol.records.BatchBuilder;
+import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.Codec;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A log is a string with one character per offset: a letter is a record with that key, {@code -} an abort marker and {@code .} a gap. A capital is another producer's. */
+class RecordComparisonTest {
+    private static final long PUSH = 7;
+
+    private static Batches log(String offsets, long from) {
+        ByteBuffer bytes = ByteBuffer.allocate(4096);
+        for (int offset = (int) from; offset < offsets.length(); offset++) {
+            char c = offsets.charAt(offset);
+            if (c == '-') {
+                bytes.put(BatchBuilder.endTxnMarker(offset, 0, 0, PUSH, (short) 0, false, 0));
+            } else if (c != '.') {
+                bytes.put(new BatchBuilder(Codec.NONE)
+                        .baseOffset(offset)
+                        .producer(Character.isUpperCase(c) ? 1 : PUSH, (short) 0, 0)
+                        .append(5, new byte[] {(byte) Character.toLowerCase(c)}, new byte[1])
+                        .build());
+            }
+        }
+        return Batches.of(bytes.flip(), next -> List.of(), offsets.length());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // this cluster, the target, shared and confirmed offset, another replica's compacted offset, fill offset,
+        // result
+        "ab-c, ab-c, 0, 0, 0, equal",
+        "a..c, a--c, 0, 0, 0, equal",
+        "a..c, abbc, 3, 0, 0, equal",
+        "a..c, aa,   0, 0, 0, PUSH_DIFFERS 1",
+        "a.c,  ac,   2, 0, 0, PUSH_DIFFERS 1",
+        "abc,  ABc,  2, 0, 0, equal",
+        "abc,  ABc,  1, 0, 0, PUSH_FOREIGN_WRITE 1",
+        "a.c,  aBc,  0, 0, 0, PUSH_FOREIGN_WRITE 1",
+        "abc,  acb,  0, 0, 0, PUSH_DIFFERS 1",
+        "abc,  a-c,  0, 0, 0, PUSH_DIFFERS 1",
+        "abc,  a.c,  3, 0, 0, PUSH_DIFFERS 1",
+        "a-c,  ABC,  3, 0, 0, PUSH_DIFFERS 1",
+        "ab,   abc,  0, 0, 0, PUSH_DIFFERS 2",
+        "abab, --ab, 0, 4, 0, equal",
+        "abab, --ab, 0, 3, 0, PUSH_DIFFERS 1",
+        "abac, --ac, 0, 4, 0, PUSH_DIFFERS 1",
+        "aab,  --b,  0, 3, 0, PUSH_DIFFERS 1",
+        "abc,  xxc,  0, 0, 2, equal",
+    })
+    void onlyCompactionExplainsADifference(
+            String own, String target, long shared, long compacted, long fill, String expected) {
+        PushProgress known = new PushProgress(
+                new PushProgress.Origin(0, shared, fill),
+                new PushProgress.Compaction(0, compacted, compacted),
+                0,
+                shared,
+                0,
+                0,
+                null);
+        RecordComparison comparison = new RecordComparison(
+                new RecordComparison.Rules(PUSH, shared, true, 0, known, target.length()),
+                new RecordComparison.Local(0, own.length(), -1, 0, offset -> 0, from -> log(own, from)));
+
+        Notice difference = comparison.run(log(target, 0), 0, target.length()).difference();
+
+        assertThat(
+                        difference == null
+                                ? "equal"
+                                : difference.code() + " " + difference.values().get("offset"))
+                .isEqualTo(expected);
+    }
+
+    /** A late copy of the first record looks like a record that only this replica has compacted. */
+    @ParameterizedTest
+    @CsvSource({"a..c, aa, 1, PUSH_UNVERIFIABLE", "a..c, ab-c, 1, PUSH_UNVERIFIABLE", "a..c, ab-c, 2,", "a..c, a--c, 0,"
+    })
+    void aLeaderThatWasCompactedFurtherAcceptsOnlyConfirmedRecordsInItsGaps(
+            String own, String target, long confirmed, StatusCode expected) {
+        PushProgress known = new PushProgress(
+                new PushProgress.Origin(0, 0, 0), new PushProgress.Compaction(0, 0, 0), 0, confirmed, 0, 0, null);
+        Notice difference = new RecordComparison(
+                        new RecordComparison.Rules(PUSH, 0, true, 0, known, target.length()),
+                        new RecordComparison.Local(
+                                0, own.length(), own.length(), 0, offset -> 0, from -> log(own, from)))
+                .run(log(target, 0), 0, target.length())
+                .difference();
+        assertThat(difference).isEqualTo(expected == null ? null : expected.of(1));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // this cluster, the target, the offset below which tombstones are removed, whether the epochs agree, result
+        "a.b, AB, 0, true,",
+        "a.b, AB, 3, false,",
+        "a.b, AA, 3, true,",
+        "a.b, AA, 0, true, PUSH_DIFFERS",
+        "a.b, AA, 3, false, PUSH_DIFFERS"
+    })
+    void aRecordInAGapOfTheMirroredRangeNeedsASuccessor(
+            String own, String target, long removed, boolean sameEpoch, StatusCode expected) {
+        PushProgress known = new PushProgress(
+                new PushProgress.Origin(2, 2, 0), new PushProgress.Compaction(0, 0, 0), 2, 2, 0, 0, null);
+        Batches batches = log(target, 0);
+        int epoch = BatchHeader.leaderEpoch(batches.all().get(0).view().bytes(), 0) + (sameEpoch ? 0 : 1);
+        RecordComparison comparison = new RecordComparison(
+                new RecordComparison.Rules(PUSH, 2, false, 2, known, 2),
+                new RecordComparison.Local(
+                        0, own.length(), own.length(), removed, offset -> epoch, from -> log(own, from)));
+        Notice difference = comparison.run(batches, 0, 2).difference();
+        assertThat(difference == null ? null : StatusCode.valueOf(difference.code()))
+                .isEqualTo(expected);
+        assertThat(comparison.onlyOnTarget()).hasSize(expected == null ? 0 : 1);
+    }
+
+    @Test
+    void everyStrayOfAKeyIsSalvaged() {
+        PushProgress known = new PushProgress(
+                new PushProgress.Origin(4, 4, 0), new PushProgress.Compaction(0, 0, 0), 4, 4, 0, 0, null);
+        RecordComparison comparison = new RecordComparison(
+                new RecordComparison.Rules(PUSH, 4, false, 4, known, 4),
+                new RecordComparison.Local(0, 4, 4, 0, offset -> 0, from -> log("a..b", from)));
+
+        Notice difference = comparison.run(log("AXXC", 0), 0, 4).difference();
+
+        assertThat(RecordComparison.offsetOf(difference)).isEqualTo(1);
+        assertThat(comparison.onlyOnTarget()).extracting(BatchView::baseOffset).containsExactly(1L, 2L, 3L);
+    }
+}

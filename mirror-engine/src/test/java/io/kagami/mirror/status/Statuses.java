@@ -1,0 +1,52 @@
+package io.kagami.mirror.status;
+
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.PartitionState;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.status.Notice;
+import java.util.List;
+import java.util.Optional;
+import org.apache.kafka.common.Uuid;
+
+/** What the leader of a topic's first partition reports. */
+public final class Statuses {
+    private Statuses() {}
+
+    public static MirrorPartition id(String topic) {
+        return new MirrorPartition("m", topic, Uuid.ONE_UUID, 0);
+    }
+
+    public static PartitionStatus mirroring(String topic, long end, long caughtUpAtMs, long openTransaction) {
+        return of(topic, new PartitionState(Phase.MIRRORING, 1, null, 0, null), end, caughtUpAtMs, openTransaction);
+    }
+
+    public static PartitionStatus failed(String topic, int attempt, Notice error) {
+        return of(topic, new PartitionState(Phase.FAILED, 1, null, attempt, error), 0, -1, -1);
+    }
+
+    private static PartitionStatus of(
+            String topic, PartitionState state, long end, long caughtUpAtMs, long openTransaction) {
+        return of(topic, state, new Position(0, end, end, 0, 0, 0), caughtUpAtMs, openTransaction, null);
+    }
+
+    /** @param log null if it is offline */
+    public static PartitionStatus of(
+            String topic, PartitionState state, Position log, long caughtUpAtMs, long openTransaction, String note) {
+        long end = log == null ? -1 : log.highWatermark();
+        return new PartitionStatus(
+                id(topic),
+                state,
+                state,
+                1,
+                Desired.MIRRORING,
+                state != null && state.phase() == Phase.STOPPED,
+                Optional.ofNullable(log),
+                openTransaction,
+                new FetchStatus(0, new SourceEnd(end, -1), end, -1, caughtUpAtMs, 0, true, -1, null),
+                Optional.empty(),
+                note,
+                List.of());
+    }
+}
