@@ -170,7 +170,8 @@ public enum Remedy {
     RESTORE_BUCKET(
             "Check bucket.endpoint or the mount, and bring the objects back from their versions if they are missing"),
     COPY_INHERITED(
-            "Pin the recovered point again with `kagami bucket pin {pin} --at POINT --config FILE`. Otherwise the risk ends when the cluster has copied the records, which a frozen one does after its take-over"),
+            "Pin the recovered point again with `kagami bucket pin {pin} --at POINT --config FILE`."
+                    + " Otherwise the risk ends when the cluster has copied the records, which a frozen one does after its take-over"),
     CONFIRM_EMPTIED(
             "Check bucket.endpoint or the mount, and bring the objects back from their versions. If they are gone for good, store a small object named {marker} there, which starts their repair"),
     ALIGN_BUCKET_URL(
