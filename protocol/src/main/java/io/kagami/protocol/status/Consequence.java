@@ -12,7 +12,7 @@ public enum Consequence {
     TEARS,
     /** A consumer gets records again. */
     REPEATS,
-    /** Something else is not as on the source, such as a config. */
+    /** None of the above: something else is not as on the source, such as a config, or the code only informs. */
     DIFFERS;
 
     private static final String VALUE = "consequence";
@@ -30,7 +30,7 @@ public enum Consequence {
     public static Consequence of(Notice notice) {
         return notice.values().containsKey(VALUE)
                 ? named(notice.values().get(VALUE))
-                : StatusCode.named(notice.code()).map(Consequence::of).orElse(DIFFERS);
+                : StatusCode.named(notice.code()).map(StatusCode::consequence).orElse(DIFFERS);
     }
 
     /** A name of a later release counts as {@link #DIFFERS}. */
@@ -39,61 +39,5 @@ public enum Consequence {
                 .filter(each -> each.name().equals(name))
                 .findAny()
                 .orElse(DIFFERS);
-    }
-
-    /** A code that can have several consequences has the worst. */
-    static Consequence of(StatusCode code) {
-        return switch (code) {
-            case COPY_DEFECT,
-                    DAMAGE_PENDING,
-                    DAMAGE_LOST,
-                    OFFLOADED_OBJECT_LOST,
-                    BACKUP_OF_LOST_CLUSTER,
-                    CUT_LOSES,
-                    FROZEN_FAILOVER,
-                    CUT_DISCARDS_MUCH,
-                    PUSH_RECREATES,
-                    SOURCE_TOPIC_NOT_MIRRORED,
-                    RECORDS_LEFT_OUT,
-                    PARTITIONS_LEFT_OUT,
-                    HANDOVER_NOT_RESTORED,
-                    HANDOVER_NOT_IN_POINT,
-                    CHANGELOGS_INCOMPLETE,
-                    CHANGELOGS_UNKNOWN -> LOSES;
-            case PARTITIONS_NOT_COVERED,
-                    GROUPS_NOT_COVERED,
-                    GROUPS_AHEAD,
-                    GROUPS_LEFT_OUT,
-                    GROUPS_SKIPPED,
-                    GROUPS_DENIED,
-                    GROUPS_REFUSED,
-                    SHARE_GROUPS,
-                    OFFSETS_UNKNOWN,
-                    OFFSETS_NOT_CLAMPED,
-                    CUT_MISSED,
-                    CUT_GROUPS_UNSET,
-                    CUT_GROUPS_BLOCKED,
-                    CUT_OMITS_TOPICS,
-                    CUT_TOPICS_BEHIND,
-                    CUT_TOPICS_TORN,
-                    CUT_WOULD_BE_SPENT,
-                    OFFSET_GAP_MISSED,
-                    OFFSET_GAP_EXCEEDED,
-                    OFFSET_GAP_END_UNKNOWN,
-                    HANDOVER_OFFSETS_DIFFER,
-                    HANDOVER_OFFSETS_CHANGED,
-                    HANDOVER_TARGET_GROUPS,
-                    HANDOVER_SKIPS_GROUPS -> SKIPS;
-            case CUT_AVAILABLE, CUT_ABSENT -> TEARS;
-            case GROUPS_BEHIND,
-                    OFFSETS_OUTDATED,
-                    OFFSETS_NOT_SYNCED,
-                    OFFSETS_GO_BACK,
-                    SHARE_REPEATS,
-                    SHARE_STATE_DENIED,
-                    HANDOVER_REWINDS,
-                    HANDOVER_ACTIVE_GROUPS -> REPEATS;
-            default -> DIFFERS;
-        };
     }
 }
