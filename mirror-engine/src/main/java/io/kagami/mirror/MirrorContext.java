@@ -10,6 +10,7 @@ import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.RoleRules;
 import io.kagami.mirror.core.role.Verdict;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.ports.BrokerPorts;
@@ -32,7 +33,6 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -241,13 +241,17 @@ public sealed class MirrorContext permits LeaderContext {
         executor.onComplete(stage, ok, failed);
     }
 
-    /** As {@link #onLoop}, but {@code ok} runs within this call if the stage has already succeeded. */
+    /** See {@link MirrorExecutor#whenDone}. */
     public <T> void whenDone(CompletionStage<T> stage, Consumer<T> ok, Consumer<Throwable> failed) {
-        CompletableFuture<T> future = stage.toCompletableFuture();
-        if (future.isDone() && !future.isCompletedExceptionally()) {
-            ok.accept(future.join());
-        } else {
-            onLoop(stage, ok, failed);
-        }
+        executor.whenDone(stage, ok, failed);
+    }
+
+    /** For a stage that fails only because of a bug. */
+    public <T> void whenDone(CompletionStage<T> stage, Consumer<T> ok) {
+        executor.whenDone(stage, ok);
+    }
+
+    public Flow flow() {
+        return new Flow(executor);
     }
 }

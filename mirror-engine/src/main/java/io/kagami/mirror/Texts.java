@@ -1,5 +1,6 @@
 package io.kagami.mirror;
 
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
 import java.util.Collection;
 import java.util.List;
@@ -14,7 +15,8 @@ public final class Texts {
 
     /** The failure's message, or its class name if it has none. */
     public static String reason(Throwable failure) {
-        return failure.getMessage() == null ? failure.getClass().getSimpleName() : failure.getMessage();
+        Throwable cause = Causes.of(failure);
+        return cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
     }
 
     /** The first five items, and the number of the others. */

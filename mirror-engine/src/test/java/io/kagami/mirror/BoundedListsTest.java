@@ -2,7 +2,7 @@ package io.kagami.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.loop.Windows;
+import io.kagami.protocol.client.admin.Batches;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class BoundedListsTest {
     @Test
     void aSliceEndsAtItsCountOrItsBytes() {
-        assertThat(Windows.split(List.of(1, 1, 1, 6, 6, 20, 1), 3, 10, bytes -> bytes))
+        assertThat(Batches.split(List.of(1, 1, 1, 6, 6, 20, 1), 3, 10, bytes -> bytes))
                 .containsExactly(List.of(1, 1, 1), List.of(6, 6), List.of(20), List.of(1));
     }
 

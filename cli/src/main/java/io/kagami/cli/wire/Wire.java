@@ -130,7 +130,7 @@ public final class Wire implements AutoCloseable {
                 .toLeaders(
                         leaders.keySet(),
                         leaders::get,
-                        Job.collecting(LIMITS, batch -> batch.send(call.apply(batch.keys())), all::putAll));
+                        new Job<>(LIMITS, batch -> batch.send(call.apply(batch.keys())), all::putAll));
         for (Result<V> result : all.values()) {
             if (result.failure() instanceof RuntimeException failure && !(failure instanceof ApiException)) {
                 throw failure;

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Finds the records that the source has, and that the destination has deleted although no setting asks for it. Only the size retention of a
@@ -31,7 +31,7 @@ final class DeletedKeys {
     private final MirrorContext mirror;
     private final SourceCluster source;
     /** By {@code retention.ms}. */
-    private final TreeMap<Long, Map<SourceKey, Candidate>> candidates = new TreeMap<>();
+    private final Map<Long, Map<SourceKey, Candidate>> candidates = new TreeMap<>();
 
     private final List<MirrorFinding> findings = new ArrayList<>();
 
@@ -40,8 +40,8 @@ final class DeletedKeys {
         this.source = source;
     }
 
-    static void find(
-            MirrorContext mirror, SourceCluster source, List<VerifyRange> ranges, Consumer<List<MirrorFinding>> done) {
+    static CompletableFuture<List<MirrorFinding>> find(
+            MirrorContext mirror, SourceCluster source, List<VerifyRange> ranges) {
         DeletedKeys search = new DeletedKeys(mirror, source);
         for (VerifyRange range : ranges) {
             if (range.sourceStartOffset() < range.startOffset()) {
@@ -51,7 +51,9 @@ final class DeletedKeys {
                         .ifPresent(topic -> search.consider(topic, range));
             }
         }
-        search.askSource(done);
+        return mirror.flow()
+                .each(search.candidates.keySet(), 1, search::askSource)
+                .thenApply(all -> search.findings);
     }
 
     private void consider(LocalTopic topic, VerifyRange range) {
@@ -74,18 +76,12 @@ final class DeletedKeys {
     }
 
     /** Requests the first offsets that {@code retention.ms} would keep. */
-    private void askSource(Consumer<List<MirrorFinding>> done) {
-        Map.Entry<Long, Map<SourceKey, Candidate>> group = candidates.pollFirstEntry();
-        if (group == null) {
-            done.accept(findings);
-            return;
-        }
-        long sinceMs = group.getKey() < 0 ? 0 : Math.max(0, mirror.executor().nowMs() - group.getKey());
-        EndOffsets.readCommitted(source, group.getValue().keySet(), sinceMs, firsts -> {
-            group.getValue().forEach((key, candidate) -> judge(candidate, firsts.get(key))
-                    .ifPresent(findings::add));
-            askSource(done);
-        });
+    private CompletableFuture<Void> askSource(long retentionMs) {
+        long sinceMs = retentionMs < 0 ? 0 : Math.max(0, mirror.executor().nowMs() - retentionMs);
+        Map<SourceKey, Candidate> alike = candidates.get(retentionMs);
+        return EndOffsets.readCommitted(source, alike.keySet(), sinceMs)
+                .thenAccept(firsts -> alike.forEach(
+                        (key, candidate) -> judge(candidate, firsts.get(key)).ifPresent(findings::add)));
     }
 
     private static Optional<MirrorFinding> judge(Candidate candidate, EndOffsets.End first) {

@@ -1,5 +1,7 @@
 package io.kagami.mirror.inspect;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.align.core.LedgerEntry;
@@ -18,7 +20,6 @@ import io.kagami.mirror.failover.tail.TailWatch;
 import io.kagami.mirror.inspect.core.FailoverLag;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
-import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.operation.TopicSelection;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -54,7 +55,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -77,7 +77,7 @@ public final class ReadinessCheck {
     private final Assessor assessor;
     private final Descriptions descriptions;
     private final TailWatch tails;
-    private final CompletableFuture<CheckClusterMirrorResponse> response;
+
     private final TopicSelector selected;
     private final TopicRequest request;
     private final long maxLagMs;
@@ -92,7 +92,7 @@ public final class ReadinessCheck {
     private Notice sourceProblem = StatusCode.SOURCE_TIMED_OUT.of(SOURCE_TIMEOUT_MS / 1000);
     private Upstream upstream = Upstream.NONE;
     private Set<String> compared = Set.of();
-    private boolean sourceRead;
+
     private Defects defects = Defects.NONE;
 
     /** @throws Refused if a pattern is invalid */
@@ -106,14 +106,13 @@ public final class ReadinessCheck {
             Descriptions descriptions,
             TailWatch tails,
             TopicRequest request,
-            long maxLagMs,
-            CompletableFuture<CheckClusterMirrorResponse> response) {
+            long maxLagMs) {
         this.leaders = leaders;
         this.discovery = discovery;
         this.assessor = assessor;
         this.descriptions = descriptions;
         this.tails = tails;
-        this.response = response;
+
         this.selected = TopicSelection.selector(request.topics(), request.exclude());
         this.mirror = mirror;
         this.source = source;
@@ -131,31 +130,22 @@ public final class ReadinessCheck {
     }
 
     /** The source's topics are read again, because a new topic or partition would be lost whole. */
-    public void begin() {
+    public CompletableFuture<CheckClusterMirrorResponse> run() {
         if (mirror.isFrozen()) {
             sourceProblem = source.state();
-            countLosses(this::readDestination);
-            return;
+            return countLosses().thenCompose(counted -> readDestination());
         }
-        mirror.executor().after(SOURCE_TIMEOUT_MS, this::readDestination);
-        Consumer<Throwable> failed = failure -> {
-            sourceProblem = StatusCode.TOPICS_UNREADABLE.of(Texts.reason(failure));
-            readDestination();
-        };
-        if (mirror.config().discovery() == null) {
-            source.metadata(
-                    Stream.concat(active.stream(), stopped().stream())
-                            .map(LocalTopic::name)
-                            .toList(),
-                    this::onTopics,
-                    failed);
-        } else {
-            source.allTopics(
-                    Stream.concat(names().stream(), mirror.config().includedNames().stream())
-                            .toList(),
-                    this::onTopics,
-                    failed);
-        }
+        CompletableFuture<ClusterMetadata> topics = mirror.config().discovery() == null
+                ? source.metadata(Stream.concat(active.stream(), stopped().stream())
+                        .map(LocalTopic::name)
+                        .toList())
+                : source.allTopics(Stream.concat(names().stream(), mirror.config().includedNames().stream())
+                        .toList());
+        CompletableFuture<Void> read = Stages.branch(
+                topics,
+                this::onTopics,
+                failure -> Stages.after(() -> sourceProblem = StatusCode.TOPICS_UNREADABLE.of(Texts.reason(failure))));
+        return mirror.flow().within(SOURCE_TIMEOUT_MS, read, null).thenCompose(done -> readDestination());
     }
 
     private List<String> names() {
@@ -166,42 +156,27 @@ public final class ReadinessCheck {
         return mirror.isFrozen() ? List.of() : selection.leftStopped(mirror, source);
     }
 
-    private void onTopics(ClusterMetadata metadata) {
+    private CompletableFuture<Void> onTopics(ClusterMetadata metadata) {
         sourceTopics = SourceCluster.userTopics(metadata);
-        Upstream.read(mirror, source, described -> {
+        return Upstream.read(mirror, source).thenCompose(described -> {
             upstream = described;
             sourceProblem = null;
-            List<Consumer<Runnable>> steps =
-                    List.of(this::compareStopped, this::awaitFirstOffsets, this::compareQuotas, this::countLosses);
-            Windows.run(steps, steps.size(), Consumer::accept, this::readDestination);
+            return CompletableFuture.allOf(
+                    compareStopped(),
+                    awaitFirstOffsets(),
+                    syncs.quotas().check().thenAccept(findings::addAll),
+                    countLosses());
         });
     }
 
     /** After a failure, the findings name the topics as not compared. */
-    private void compareStopped(Runnable then) {
-        mirror.whenDone(
-                tails.compare(stopped()),
-                names -> {
-                    compared = names;
-                    then.run();
-                },
-                failure -> then.run());
+    private CompletableFuture<Void> compareStopped() {
+        return Stages.accept(mirror.flow().resume(tails.compare(stopped())), names -> compared = names, failure -> {});
     }
 
     /** The first round after a start or a change of coordinator is due within seconds, so it is brought forward. */
-    private void awaitFirstOffsets(Runnable then) {
-        if (withoutOffsets().isEmpty()) {
-            then.run();
-        } else {
-            syncs.afterGroupRound(then);
-        }
-    }
-
-    private void compareQuotas(Runnable then) {
-        syncs.quotas().check(found -> {
-            findings.addAll(found);
-            then.run();
-        });
+    private CompletableFuture<Void> awaitFirstOffsets() {
+        return withoutOffsets().isEmpty() ? completedFuture(null) : syncs.syncGroups();
     }
 
     private List<String> withoutOffsets() {
@@ -228,22 +203,17 @@ public final class ReadinessCheck {
                         .forEach(kind -> selectedLosses.put(kind.name(), counts.getOrDefault(kind, 0L))));
     }
 
-    private void countLosses(Runnable then) {
-        Flow flow = new Flow(mirror.executor());
-        mirror.whenDone(
-                flow.on(mirror.ledger().refreshCount(mirror.name())).thenCompose(done -> countSelectedLosses(flow)),
-                counted -> then.run(),
-                failure -> {
-                    add(Severity.WARNING, FindingKind.LEDGER, StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
-                    then.run();
-                });
+    private CompletableFuture<Void> countLosses() {
+        Flow flow = mirror.flow();
+        return Stages.accept(
+                flow.on(flow.on(mirror.ledger().refreshCount(mirror.name()))
+                        .thenCompose(done -> countSelectedLosses(flow))),
+                counted -> {},
+                failure -> add(
+                        Severity.WARNING, FindingKind.LEDGER, StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure))));
     }
 
-    private void readDestination() {
-        if (sourceRead) {
-            return;
-        }
-        sourceRead = true;
+    private CompletableFuture<CheckClusterMirrorResponse> readDestination() {
         select(); // Discovery may have started a topic in the meantime.
         if (sourceProblem != null) {
             add(Severity.ERROR, FindingKind.SOURCE, sourceProblem);
@@ -251,15 +221,16 @@ public final class ReadinessCheck {
         discovery
                 .unmirrored(selected, sourceTopics)
                 .forEach((topic, reason) -> findings.add(FindingKind.NOT_MIRRORED.of(Severity.ERROR, topic, reason)));
-        readDefects(() -> syncs.compareGroups(() -> leaders.statusesOfAllBrokers(names(), this::assess)));
+        return readDefects()
+                .thenCompose(read -> syncs.compareGroups())
+                .thenCompose(done -> leaders.statusesOfAllBrokers(names()))
+                .thenCompose(this::assess);
     }
 
-    private void assess(StatusSnapshot statuses) {
+    private CompletableFuture<CheckClusterMirrorResponse> assess(StatusSnapshot statuses) {
         FailoverOptions options =
                 FailoverOptions.of(mirror.config().failover().applyTo(OperationRequest.stop("", request, 0)));
-        Stages.forward(
-                assessor.forecast(active, statuses, options).thenApply(forecast -> result(statuses, forecast)),
-                response);
+        return assessor.forecast(active, statuses, options).thenApply(forecast -> result(statuses, forecast));
     }
 
     /** Adds the refusals that no other finding explains, and the risks. The findings about states and replicas name the stalls. */
@@ -287,17 +258,12 @@ public final class ReadinessCheck {
     }
 
     /** An unreadable ledger may hide a finding. */
-    private void readDefects(Runnable then) {
-        mirror.whenDone(
-                Defects.read(mirror, active, Wait.BRIEFLY),
-                found -> {
-                    defects = found;
-                    then.run();
-                },
-                failure -> {
-                    add(Severity.ERROR, FindingKind.RECORDS, StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
-                    then.run();
-                });
+    private CompletableFuture<Void> readDefects() {
+        return Stages.accept(
+                mirror.flow().resume(Defects.read(mirror, active, Wait.BRIEFLY)),
+                found -> defects = found,
+                failure -> add(
+                        Severity.ERROR, FindingKind.RECORDS, StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure))));
     }
 
     /** A failover loses nothing more of a topic that the source has deleted, but all of one that it has created again. */

@@ -1,11 +1,13 @@
 package io.kagami.mirror.inspect;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.core.PatternAdvice;
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceGroupConfigs;
@@ -30,7 +32,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -54,7 +56,7 @@ public final class SourceInspection {
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final Predicate<String> needed;
-    private final Consumer<Result> done;
+
     private final Map<Integer, String> unreachable = new TreeMap<>();
     private final Map<AclOperation, List<String>> denied = new EnumMap<>(AclOperation.class);
     private final SortedSet<String> groups = new TreeSet<>();
@@ -67,11 +69,9 @@ public final class SourceInspection {
     /** Null until the source has listed them. */
     private SortedSet<String> topics;
 
-    private int pendingBrokers;
     private int unlistedBrokers;
     private boolean aclsRequested;
     private boolean aclsKnown;
-    private boolean finished;
 
     /**
      * @param unreachable by id, why an advertised broker cannot be used
@@ -91,49 +91,58 @@ public final class SourceInspection {
             List<String> standaloneGroups) {}
 
     /** @param needed the topics whose ACLs are checked */
-    public SourceInspection(
-            MirrorContext mirror, SourceCluster source, Predicate<String> needed, Consumer<Result> done) {
+    public SourceInspection(MirrorContext mirror, SourceCluster source, Predicate<String> needed) {
         this.needed = needed;
         this.mirror = mirror;
         this.source = source;
-        this.done = done;
     }
 
-    public void start() {
-        mirror.executor().after(TIMEOUT_MS, this::finish);
+    /** Completes within a bounded time, and never fails. */
+    public CompletableFuture<Result> run() {
         // The source's status reports the cause of a failure.
-        source.allTopics(mirror.config().includedNames(), this::onTopics, failure -> finish());
+        CompletableFuture<Void> inspected = Stages.branch(
+                source.allTopics(mirror.config().includedNames()), this::onTopics, failure -> completedFuture(null));
+        return mirror.flow().within(TIMEOUT_MS, inspected, null).thenApply(done -> result());
     }
 
-    private void onTopics(ClusterMetadata metadata) {
+    private CompletableFuture<Void> onTopics(ClusterMetadata metadata) {
         topics = metadata.topics().values().stream()
                 .filter(topic -> topic.errorCode() == 0 && !topic.internal())
                 .map(ClusterMetadata.Topic::name)
                 .collect(Collectors.toCollection(TreeSet::new));
-        pendingBrokers = metadata.nodes().size();
-        unlistedBrokers = Math.max(1, pendingBrokers);
-        if (pendingBrokers == 0) {
-            finish();
-        }
-        for (Node node : metadata.nodes().values()) {
-            unreachable.put(
-                    node.id(), node.host() + ":" + node.port() + " did not respond within " + TIMEOUT_MS / 1000 + " s");
-            source.connect(node.id(), this::checkAcls, failure -> brokerFailed(node.id(), failure));
-        }
+        unlistedBrokers = Math.max(1, metadata.nodes().size());
+        return mirror.flow()
+                .each(metadata.nodes().values(), unlistedBrokers, this::inspect)
+                .thenCompose(all -> findDeadLetterQueues());
     }
 
-    private void checkAcls(Connection connection) {
+    private CompletableFuture<Void> inspect(Node node) {
+        unreachable.put(
+                node.id(), node.host() + ":" + node.port() + " did not respond within " + TIMEOUT_MS / 1000 + " s");
+        return Stages.accept(
+                source.connect(node.id()).thenCompose(connection -> checkAcls(connection)
+                        .thenCompose(checked -> listGroups(connection))),
+                listing -> {
+                    unreachable.remove(node.id());
+                    onGroups(listing);
+                },
+                failure -> unreachable.put(node.id(), Texts.reason(failure)));
+    }
+
+    /** After a failure, the ACLs stay unknown. */
+    private CompletableFuture<Void> checkAcls(Connection connection) {
         if (aclsRequested || connection.version(ApiKeys.METADATA.id).orElse(0) < OPERATIONS_VERSION) {
-            listGroups(connection);
-            return;
+            return completedFuture(null);
         }
         aclsRequested = true;
         List<String> forCut = mirror.config().keepsCut() ? CUT_TOPICS : List.of();
-        mirror.onLoop(
-                MetadataCalls.withOperations(Stream.concat(topics.stream().filter(needed), forCut.stream())
-                                .distinct()
-                                .toList())
-                        .sendTo(connection::send),
+        return Stages.accept(
+                mirror.flow()
+                        .on(MetadataCalls.withOperations(
+                                        Stream.concat(topics.stream().filter(needed), forCut.stream())
+                                                .distinct()
+                                                .toList())
+                                .sendTo(connection::send)),
                 response -> {
                     for (MetadataResponseTopic topic : response.topics()) {
                         if (forCut.contains(topic.name())) {
@@ -143,9 +152,8 @@ public final class SourceInspection {
                         }
                     }
                     aclsKnown = true;
-                    listGroups(connection);
                 },
-                failure -> listGroups(connection));
+                failure -> {});
     }
 
     private void onCutTopic(MetadataResponseTopic topic) {
@@ -177,52 +185,32 @@ public final class SourceInspection {
         return (operations & (1 << operation.code())) != 0;
     }
 
-    private void listGroups(Connection connection) {
-        mirror.onLoop(
-                GroupCalls.list().sendTo(connection::send).whenComplete((listing, failure) -> connection.close()),
-                listing -> {
-                    listing.groups().forEach(group -> {
-                        groups.add(group.groupId());
-                        if (group.protocolType().isEmpty()) {
-                            standalone.add(group.groupId());
-                        }
-                        SourceGroups.Unsupported.of(group).ifPresent(type -> unsupported.put(group.groupId(), type));
-                    });
-                    unlistedBrokers -= listing.error() == Errors.NONE ? 1 : 0;
-                    unreachable.remove(connection.node().id());
-                    brokerDone();
-                },
-                failure -> brokerFailed(connection.node().id(), failure));
+    private CompletableFuture<GroupCalls.Listing> listGroups(Connection connection) {
+        return mirror.flow()
+                .on(GroupCalls.list().sendTo(connection::send).whenComplete((listing, failure) -> connection.close()));
     }
 
-    private void brokerFailed(int id, Throwable failure) {
-        unreachable.put(id, Texts.reason(failure));
-        brokerDone();
-    }
-
-    private void brokerDone() {
-        if (--pendingBrokers == 0) {
-            List<String> shares = unsupported.keySet().stream()
-                    .filter(group -> unsupported.get(group) == SourceGroups.Unsupported.SHARE
-                            && mirror.config().syncs().groups().matches(group))
-                    .toList();
-            if (shares.isEmpty()) {
-                finish();
-            } else {
-                SourceGroupConfigs.read(source, new Flow(mirror.executor()), shares, Set.of())
-                        .thenAccept(found -> {
-                            deadLettering.addAll(found.deadLettering());
-                            mirror.executor().post(this::finish);
-                        });
+    private void onGroups(GroupCalls.Listing listing) {
+        listing.groups().forEach(group -> {
+            groups.add(group.groupId());
+            if (group.protocolType().isEmpty()) {
+                standalone.add(group.groupId());
             }
-        }
+            SourceGroups.Unsupported.of(group).ifPresent(type -> unsupported.put(group.groupId(), type));
+        });
+        unlistedBrokers -= listing.error() == Errors.NONE ? 1 : 0;
     }
 
-    private void finish() {
-        if (finished) {
-            return;
-        }
-        finished = true;
+    private CompletableFuture<Void> findDeadLetterQueues() {
+        List<String> shares = unsupported.keySet().stream()
+                .filter(group -> unsupported.get(group) == SourceGroups.Unsupported.SHARE
+                        && mirror.config().syncs().groups().matches(group))
+                .toList();
+        return SourceGroupConfigs.read(source, mirror.flow(), shares, Set.of())
+                .thenAccept(found -> deadLettering.addAll(found.deadLettering()));
+    }
+
+    private Result result() {
 
         boolean groupsKnown = topics != null && unlistedBrokers == 0;
         mirror.config().filters().forEach((key, patterns) -> {
@@ -261,7 +249,7 @@ public final class SourceInspection {
                 Stream.concat(warnings.stream(), withoutCut.stream())
                         .map(Notice::text)
                         .toList());
-        done.accept(new Result(
+        return new Result(
                 check,
                 warnings,
                 new TreeMap<>(unreachable),
@@ -275,7 +263,7 @@ public final class SourceInspection {
                                 UnsupportedGroups.deadLetterQueues(deadLettering).stream())
                         .toList(),
                 withoutCut,
-                List.copyOf(standalone)));
+                List.copyOf(standalone));
     }
 
     /** @param names null if the source has not listed them */

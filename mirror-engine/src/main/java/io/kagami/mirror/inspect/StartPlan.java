@@ -1,5 +1,7 @@
 package io.kagami.mirror.inspect;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.log.LogOptions.Tiering;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
@@ -12,7 +14,7 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.failover.core.FailoverChoice;
-import io.kagami.mirror.loop.Windows;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.RejoinGate;
 import io.kagami.mirror.operation.TopicSelection;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -75,7 +77,6 @@ public final class StartPlan {
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final TopicRequest request;
-    private final CompletableFuture<PlanClusterMirrorResponse> response;
 
     /** Of its own, so that the plan leaves no notes in describe. */
     private final TopicStarter starter;
@@ -90,15 +91,11 @@ public final class StartPlan {
 
     /** @throws Refused if a pattern is invalid */
     public StartPlan(
-            MirrorContext mirror,
-            SourceCluster source,
-            ExistingTopicCheck.Previewer previewer,
-            TopicRequest request,
-            CompletableFuture<PlanClusterMirrorResponse> response) {
+            MirrorContext mirror, SourceCluster source, ExistingTopicCheck.Previewer previewer, TopicRequest request) {
         this.mirror = mirror;
         this.source = source;
         this.request = request;
-        this.response = response;
+
         this.configs = new SourceConfigs(mirror, source);
         this.starter = new TopicStarter(mirror, source, previewer, configs, AclGate.NONE, RejoinGate.NONE);
         this.excluded = TopicSelection.selector(List.of(), request.exclude());
@@ -114,15 +111,11 @@ public final class StartPlan {
     }
 
     /** Plans a mirror that does not exist. No leader runs it, so the logs of existing topics cannot be compared. */
-    public static void ofNewMirror(
-            MirrorContext mirror,
-            SourceCluster source,
-            TopicRequest request,
-            CompletableFuture<PlanClusterMirrorResponse> response) {
+    public static CompletableFuture<PlanClusterMirrorResponse> ofNewMirror(
+            MirrorContext mirror, SourceCluster source, TopicRequest request) {
         TruncationPreview impossible = TruncationPreview.failed(
                 "the mirror does not exist yet; create it without topics.include, then plan again");
-        new StartPlan(mirror, source, (topic, permits, memory, then) -> then.accept(impossible), request, response)
-                .begin();
+        return new StartPlan(mirror, source, (topic, permits, memory) -> completedFuture(impossible), request).run();
     }
 
     /** The plan of a source that did not respond. */
@@ -134,18 +127,18 @@ public final class StartPlan {
                 (short) 0, null, null, 0, 0, config.startPosition().toString(), List.of(), List.of(finding));
     }
 
-    public void begin() {
+    public CompletableFuture<PlanClusterMirrorResponse> run() {
         List<String> named = new ArrayList<>(mirror.config().includedNames());
         words.stream()
                 .filter(word -> TopicSelector.plainName(word) && !word.equals(TopicSelector.ALL))
                 .forEach(named::add);
-        source.allTopics(
-                named,
-                listed -> source.mirrors().refresh(() -> onTopics(listed)),
-                failure -> response.complete(unreachable(mirror.config(), failure)));
+        return Stages.branch(
+                source.allTopics(named),
+                listed -> source.mirrors().refresh().thenCompose(refreshed -> onTopics(listed)),
+                failure -> completedFuture(unreachable(mirror.config(), failure)));
     }
 
-    private void onTopics(ClusterMetadata listed) {
+    private CompletableFuture<PlanClusterMirrorResponse> onTopics(ClusterMetadata listed) {
         metadata = listed;
         List<TopicResult> unresolved = new ArrayList<>();
         Set<String> names = new TreeSet<>(starter.resolve(words, request.exclude(), metadata, unresolved));
@@ -176,10 +169,14 @@ public final class StartPlan {
         }
         Set<Permit> permits = EnumSet.of(Permit.DRY_RUN);
         permits.addAll(request.permits());
-        starter.startAll(List.copyOf(names), metadata, permits, results -> {
-            results.stream().sorted(Comparator.comparing(TopicResult::topic)).forEach(this::onResult);
-            new SourceInspection(mirror, source, names::contains, this::onInspected).start();
-        });
+        return starter.startAll(List.copyOf(names), metadata, permits)
+                .thenCompose(results -> {
+                    results.stream()
+                            .sorted(Comparator.comparing(TopicResult::topic))
+                            .forEach(this::onResult);
+                    return new SourceInspection(mirror, source, names::contains).run();
+                })
+                .thenCompose(this::onInspected);
     }
 
     private boolean isStopped(String topic) {
@@ -251,7 +248,7 @@ public final class StartPlan {
         findings.add(Findings.refused(Severity.ERROR, kind, result));
     }
 
-    private void onInspected(SourceInspection.Result inspected) {
+    private CompletableFuture<PlanClusterMirrorResponse> onInspected(SourceInspection.Result inspected) {
         inspected.unreachable().forEach((id, reason) -> {
             Notice unreachable = StatusCode.BROKER_UNREACHABLE.of(reason).with("broker", id);
             add(Severity.ERROR, FindingKind.UNREACHABLE_BROKER, null, unreachable);
@@ -275,31 +272,27 @@ public final class StartPlan {
         List<Integer> reachable = metadata.nodes().keySet().stream()
                 .filter(id -> !inspected.unreachable().containsKey(id))
                 .toList();
-        recommendFailover(
-                inspected.standaloneGroups(),
-                started,
-                () -> checkAclsAndQuotas(
-                        started,
-                        () -> recommendCut(
-                                started,
-                                reachable,
-                                () -> SourceSizes.read(
-                                        source,
-                                        reachable,
-                                        withAction(CREATE).stream()
-                                                .map(metadata.topics()::get)
-                                                .toList(),
-                                        local -> RemoteSizes.add(source, configs, local, this::estimateLocalSizes)))));
+        return recommendFailover(inspected.standaloneGroups(), started)
+                .thenCompose(done -> new AclPreview(mirror, source, started).run())
+                .thenAccept(findings::addAll)
+                .thenCompose(done -> QuotaSync.preview(mirror, source))
+                .thenAccept(findings::addAll)
+                .thenCompose(done -> recommendCut(started, reachable))
+                .thenCompose(done -> SourceSizes.read(
+                        source,
+                        reachable,
+                        withAction(CREATE).stream().map(metadata.topics()::get).toList()))
+                .thenCompose(local -> RemoteSizes.add(source, configs, local))
+                .thenCompose(sizes -> estimateLocalSizes(sizes).thenApply(localBytes -> response(sizes, localBytes)));
     }
 
-    private void recommendFailover(List<String> standaloneGroups, List<String> started, Runnable then) {
+    private CompletableFuture<Void> recommendFailover(List<String> standaloneGroups, List<String> started) {
         FailoverChoice stored = mirror.config().failover();
         if (stored.mode() == null && mirror.config().keepsCut()) {
             add(Severity.WARNING, FindingKind.MIRROR_CONFIG, null, StatusCode.CUT_NOT_CHOSEN.of());
         }
         if (stored.offsetGap() != null || standaloneGroups.isEmpty() || started.isEmpty()) {
-            then.run();
-            return;
+            return completedFuture(null);
         }
         Set<PartitionName> partitions = started.stream()
                 .flatMap(topic -> metadata.topics().get(topic).partitions().stream()
@@ -307,38 +300,34 @@ public final class StartPlan {
                 .collect(Collectors.toSet());
         // A group that is not synced or cannot be read counts too, because it may consume these topics.
         Set<String> readers = new TreeSet<>(standaloneGroups);
-        Runnable recommend = () -> {
-            if (!readers.isEmpty()) {
-                add(
-                        Severity.WARNING,
-                        FindingKind.MIRROR_CONFIG,
-                        null,
-                        StatusCode.OFFSET_GAP_RECOMMENDED.of(
-                                Texts.some(readers.stream().map(Printable::of).toList())));
-            }
-            then.run();
-        };
-        mirror.onLoop(
-                SourceOffsets.readNamed(mirror, source, readers, partitions, (group, committed, pending) -> {
+        return SourceOffsets.readNamed(mirror, source, readers, partitions, (group, committed, pending) -> {
                     if (committed.isEmpty() && pending.isEmpty()) {
                         readers.remove(group);
                     }
-                }),
-                denied -> recommend.run(),
-                incomplete -> recommend.run());
+                })
+                .handle((denied, incomplete) -> {
+                    if (!readers.isEmpty()) {
+                        add(
+                                Severity.WARNING,
+                                FindingKind.MIRROR_CONFIG,
+                                null,
+                                StatusCode.OFFSET_GAP_RECOMMENDED.of(Texts.some(
+                                        readers.stream().map(Printable::of).toList())));
+                    }
+                    return null;
+                });
     }
 
-    private void recommendCut(List<String> started, List<Integer> reachable, Runnable then) {
+    private CompletableFuture<Void> recommendCut(List<String> started, List<Integer> reachable) {
         if (mirror.config().keepsCut()) {
-            then.run();
-            return;
+            return completedFuture(null);
         }
         List<TopicPartition> partitions = started.stream()
                 .flatMap(topic -> metadata.topics().get(topic).partitions().stream()
                         .filter(partition -> reachable.contains(partition.leader()))
                         .map(partition -> new TopicPartition(topic, partition.partition())))
                 .toList();
-        TransactionalTopics.read(source, partitions, found -> {
+        return TransactionalTopics.read(source, partitions).thenAccept(found -> {
             if (!found.names().isEmpty()) {
                 add(Severity.WARNING, FindingKind.CUT, null, StatusCode.CUT_RECOMMENDED.of(Texts.some(found.names())));
             } else {
@@ -346,7 +335,6 @@ public final class StartPlan {
                         .ifPresent(problem -> add(
                                 Severity.UNKNOWN, FindingKind.CUT, null, StatusCode.CUT_PRODUCERS_UNKNOWN.of(problem)));
             }
-            then.run();
         });
     }
 
@@ -385,16 +373,7 @@ public final class StartPlan {
         findings.addAll(withoutSpare.as(Severity.WARNING, FindingKind.REPLICAS));
     }
 
-    private void checkAclsAndQuotas(List<String> started, Runnable then) {
-        new AclPreview(mirror, source, started)
-                .run(found -> QuotaSync.preview(mirror, source, ofQuotas -> {
-                    findings.addAll(found);
-                    findings.addAll(ofQuotas);
-                    then.run();
-                }));
-    }
-
-    private void estimateLocalSizes(SourceSizes.Sizes sizes) {
+    private CompletableFuture<Map<String, Long>> estimateLocalSizes(SourceSizes.Sizes sizes) {
         Map<String, Long> localBytes = new HashMap<>();
         Map<Tiering, Map<String, Long>> alike = new LinkedHashMap<>();
         for (String topic : withAction(CREATE)) {
@@ -406,15 +385,11 @@ public final class StartPlan {
                 localBytes.put(topic, -1L);
             }
         }
-        Windows.run(
-                List.copyOf(alike.keySet()),
-                ESTIMATES_IN_FLIGHT,
-                (tiering, next) -> new LocalSizes(source, tiering)
-                        .read(alike.get(tiering), mirror.executor().nowMs(), found -> {
-                            localBytes.putAll(found);
-                            next.run();
-                        }),
-                () -> respond(sizes, localBytes));
+        return mirror.flow()
+                .each(alike.keySet(), ESTIMATES_IN_FLIGHT, tiering -> new LocalSizes(source, tiering)
+                        .read(alike.get(tiering), mirror.executor().nowMs())
+                        .thenAccept(localBytes::putAll))
+                .thenApply(all -> localBytes);
     }
 
     /** Of a topic that would be created. */
@@ -428,7 +403,7 @@ public final class StartPlan {
         return Offloading.of(mirror.destinationConfigs(overrides)::value);
     }
 
-    private void respond(SourceSizes.Sizes sizes, Map<String, Long> localBytes) {
+    private PlanClusterMirrorResponse response(SourceSizes.Sizes sizes, Map<String, Long> localBytes) {
         if (sizes.problem() != null) {
             add(Severity.UNKNOWN, FindingKind.DISK, null, StatusCode.SIZE_UNKNOWN.of(sizes.problem()));
         }
@@ -444,7 +419,7 @@ public final class StartPlan {
                         topic.detail(),
                         localBytes.get(topic.topic())))
                 .toList();
-        response.complete(new PlanClusterMirrorResponse(
+        return new PlanClusterMirrorResponse(
                 (short) 0,
                 null,
                 Objects.requireNonNullElse(metadata.clusterId(), ""),
@@ -452,7 +427,7 @@ public final class StartPlan {
                 mirror.cluster().replicationFactor(),
                 mirror.config().startPosition().toString(),
                 sized,
-                findings));
+                findings);
     }
 
     private List<String> withAction(String... actions) {

@@ -1,11 +1,14 @@
 package io.kagami.mirror.inspect;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.loop.Windows;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.TopicSelection;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -45,7 +48,7 @@ public final class TopicVerification {
     private final PartitionLeaders leaders;
     private final Syncs syncs;
     private final TopicSelection selection;
-    private final CompletableFuture<VerifyMirrorTopicsResponse> response;
+
     private final List<MirrorFinding> findings = new ArrayList<>();
     private final List<VerifyRange> ranges = new ArrayList<>();
     private final Findings unknown = new Findings();
@@ -59,17 +62,15 @@ public final class TopicVerification {
             SourceCluster source,
             PartitionLeaders leaders,
             Syncs syncs,
-            TopicSelection selection,
-            CompletableFuture<VerifyMirrorTopicsResponse> response) {
+            TopicSelection selection) {
         this.mirror = mirror;
         this.source = source;
         this.leaders = leaders;
         this.syncs = syncs;
         this.selection = selection;
-        this.response = response;
     }
 
-    public void begin() {
+    public CompletableFuture<VerifyMirrorTopicsResponse> run() {
         selection
                 .refused()
                 .forEach(result -> findings.add(Findings.refused(Severity.UNKNOWN, FindingKind.NO_MATCH, result)));
@@ -81,31 +82,24 @@ public final class TopicVerification {
         List<LocalTopic> stopped = selection.topics().stream()
                 .filter(topic -> topic.role().isStopped())
                 .toList();
-        source.metadata(
-                selection.names(),
-                // The destination is read before the source, so an intact source cannot appear to be behind.
-                metadata -> Windows.run(
-                        PartitionLeaders.batches(stopped),
-                        1,
-                        this::readStops,
-                        () -> leaders.statuses(
-                                selection.names(),
-                                statuses -> EndOffsets.read(
-                                        source,
-                                        SourceKey.of(selection.topics()),
-                                        ends -> onEnds(metadata, statuses, ends)))),
-                failure -> response.completeExceptionally(new Refused(
-                        Errors.NETWORK_EXCEPTION.code(),
-                        "Nothing was compared, because the source cannot be read: " + Texts.reason(failure))));
+        // The destination is read before the source, so an intact source cannot appear to be behind.
+        return Stages.branch(
+                        source.metadata(selection.names()),
+                        metadata -> mirror.flow()
+                                .each(PartitionLeaders.batches(stopped), 1, this::readStops)
+                                .thenCompose(read -> leaders.statuses(selection.names()))
+                                .thenCompose(statuses -> EndOffsets.read(source, SourceKey.of(selection.topics()))
+                                        .thenCompose(ends -> onEnds(metadata, statuses, ends))),
+                        failure -> failedFuture(new Refused(
+                                Errors.NETWORK_EXCEPTION.code(),
+                                "Nothing was compared, because the source cannot be read: " + Texts.reason(failure))))
+                .thenApply(compared -> new VerifyMirrorTopicsResponse((short) 0, null, ranges, findings));
     }
 
-    private void readStops(List<LocalTopic> topics, Runnable next) {
-        leaders.stopReports(topics, reports -> {
-            reports.stream()
-                    .filter(report -> report.position() != null)
-                    .forEach(report -> mirroredEnds.put(report.id(), copiedEnd(report.id(), report.position())));
-            next.run();
-        });
+    private CompletableFuture<Void> readStops(List<LocalTopic> topics) {
+        return leaders.stopReports(topics).thenAccept(reports -> reports.stream()
+                .filter(report -> report.position() != null)
+                .forEach(report -> mirroredEnds.put(report.id(), copiedEnd(report.id(), report.position()))));
     }
 
     /** Restored records keep the batches that clients wrote, whereas the source has those of the push. */
@@ -122,7 +116,8 @@ public final class TopicVerification {
         return Math.min(keptOffset, stop.endOffset());
     }
 
-    private void onEnds(ClusterMetadata metadata, StatusSnapshot statuses, Map<SourceKey, EndOffsets.End> ends) {
+    private CompletableFuture<Void> onEnds(
+            ClusterMetadata metadata, StatusSnapshot statuses, Map<SourceKey, EndOffsets.End> ends) {
         Map<PartitionName, PartitionStatus> reported = statuses.byPartition();
         List<String> active = new ArrayList<>();
         List<String> stopped = new ArrayList<>();
@@ -159,17 +154,12 @@ public final class TopicVerification {
             Notice failedOver = StatusCode.FAILED_OVER.of().with(Notice.SUBJECTS, Texts.some(stopped));
             findings.add(FindingKind.FAILED_OVER.of(Severity.WARNING, failedOver));
         }
-        if (active.isEmpty()) {
-            respond();
-        } else {
-            DeletedKeys.find(mirror, source, ranges, deleted -> {
-                findings.addAll(deleted);
-                syncs.compare(active, found -> {
-                    findings.addAll(found);
-                    respond();
-                });
-            });
-        }
+        return active.isEmpty()
+                ? completedFuture(null)
+                : DeletedKeys.find(mirror, source, ranges)
+                        .thenAccept(findings::addAll)
+                        .thenCompose(found -> syncs.compare(active))
+                        .thenAccept(findings::addAll);
     }
 
     private void addRange(PartitionStatus part, EndOffsets.End sourceEnd, boolean stopped) {
@@ -205,9 +195,5 @@ public final class TopicVerification {
         return part.state() != null
                 && (part.phase() == Phase.STOPPED
                         || (part.phase() != Phase.FAILED && part.state().unsettled()));
-    }
-
-    private void respond() {
-        response.complete(new VerifyMirrorTopicsResponse((short) 0, null, ranges, findings));
     }
 }

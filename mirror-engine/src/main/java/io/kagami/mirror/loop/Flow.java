@@ -1,6 +1,6 @@
 package io.kagami.mirror.loop;
 
-import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.platform.Pacer;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
@@ -18,12 +18,22 @@ import java.util.function.Supplier;
 public record Flow(MirrorExecutor loop) {
     private static final long RETRY_MS = 500;
 
+    /** Takes the stage's outcome to a later task of the loop. */
     public <T> CompletableFuture<T> on(CompletionStage<T> stage) {
-        return Stages.of(result -> loop.onComplete(stage, result::complete, result::completeExceptionally));
+        CompletableFuture<T> result = new CompletableFuture<>();
+        loop.onComplete(stage, result::complete, result::completeExceptionally);
+        return result;
+    }
+
+    /** As {@link #on}, but a stage that has completed already needs no later task. */
+    public <T> CompletableFuture<T> resume(CompletionStage<T> stage) {
+        return stage.toCompletableFuture().isDone() ? stage.toCompletableFuture() : on(stage);
     }
 
     public CompletableFuture<Void> delay(long ms) {
-        return Stages.of(done -> loop.after(ms, () -> done.complete(null)));
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        loop.after(ms, () -> done.complete(null));
+        return done;
     }
 
     /** Completes with the fallback if the stage takes longer. The stage must complete on the loop, and is not cancelled. */
@@ -41,7 +51,9 @@ public record Flow(MirrorExecutor loop) {
 
     /** Applies the step to its own result until that is final. */
     public <T> CompletableFuture<T> iterate(T first, Predicate<T> isFinal, Function<T, CompletionStage<T>> step) {
-        return Stages.of(result -> iterate(first, isFinal, step, result));
+        CompletableFuture<T> result = new CompletableFuture<>();
+        iterate(first, isFinal, step, result);
+        return result;
     }
 
     private <T> void iterate(
@@ -65,12 +77,10 @@ public record Flow(MirrorExecutor loop) {
                         : delay(RETRY_MS).thenCompose(later -> retry(deadlineMs - loop.elapsedMs(), step)));
     }
 
-    /** Runs the task for each item, at most {@code limit} at a time. The results are in the items' order. */
+    /** See {@link Pacer#each}. The tasks may complete on any thread. */
     public <T, R> CompletableFuture<List<R>> each(
             Collection<T> items, int limit, Function<T, ? extends CompletionStage<R>> task) {
-        Gate gate = new Gate(this, limit);
-        return Tasks.all(
-                items.stream().map(item -> gate.<R>run(() -> task.apply(item))).toList());
+        return Pacer.each(items, limit, item -> resume(task.apply(item)));
     }
 
     /** Runs a bounded number of tasks at a time, and the others in order. */

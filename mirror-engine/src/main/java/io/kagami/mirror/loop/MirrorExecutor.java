@@ -42,6 +42,32 @@ public interface MirrorExecutor {
         });
     }
 
+    /**
+     * Ends a chain of stages. As {@link #onComplete}, but the consumer runs within the completion if that happens on the loop, and within this call if it has
+     * happened already. The future would hide an exception of the consumer, so a task of the loop throws it again.
+     */
+    default <T> void whenDone(CompletionStage<T> stage, Consumer<T> ok, Consumer<Throwable> failed) {
+        stage.whenComplete((value, failure) -> {
+            if (inLoop()) {
+                Stages.accept(stage, ok, failed).exceptionally(bug -> {
+                    post(() -> unexpected(bug));
+                    return null;
+                });
+            } else {
+                onComplete(stage, ok, failed);
+            }
+        });
+    }
+
+    /** For a stage that fails only because of a bug. */
+    default <T> void whenDone(CompletionStage<T> stage, Consumer<T> ok) {
+        whenDone(stage, ok, MirrorExecutor::unexpected);
+    }
+
+    private static void unexpected(Throwable bug) {
+        throw new IllegalStateException("a chain of stages has failed", Causes.of(bug));
+    }
+
     /** Cancels a scheduled task, unless it has already run. */
     interface Cancel {
         void cancel();

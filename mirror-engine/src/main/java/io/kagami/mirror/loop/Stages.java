@@ -4,20 +4,44 @@ import io.kagami.protocol.Causes;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
-/** Converts the callbacks of a mirror's loop to the stages that calls between nodes return. */
+/** Combines stages. A dependent stage wraps a failure, so these methods unwrap it. */
 public final class Stages {
     private Stages() {}
 
-    /** Starts work that completes the given future. */
-    public static <T> CompletableFuture<T> of(Consumer<CompletableFuture<T>> work) {
-        CompletableFuture<T> result = new CompletableFuture<>();
-        work.accept(result);
-        return result;
+    /** Continues with one of two steps. Unlike with {@code thenCompose} and {@code exceptionally}, the second never gets a failure of the first. */
+    public static <T, R> CompletableFuture<R> branch(
+            CompletionStage<T> stage,
+            Function<T, CompletionStage<R>> onValue,
+            Function<Throwable, CompletionStage<R>> onFailure) {
+        return map(stage, onValue, onFailure).thenCompose(Function.identity());
+    }
+
+    /** As {@link #branch}, for steps that need not wait. */
+    public static <T, R> CompletableFuture<R> map(
+            CompletionStage<T> stage, Function<T, R> onValue, Function<Throwable, R> onFailure) {
+        return stage.handle((value, failure) ->
+                        failure == null ? onValue.apply(value) : onFailure.apply(Causes.of(failure)))
+                .toCompletableFuture();
+    }
+
+    /** Passes the stage's outcome to one of the consumers, and then succeeds. */
+    public static <T> CompletableFuture<Void> accept(
+            CompletionStage<T> stage, Consumer<T> onValue, Consumer<Throwable> onFailure) {
+        return stage.<Void>handle((value, failure) -> {
+                    if (failure == null) {
+                        onValue.accept(value);
+                    } else {
+                        onFailure.accept(Causes.of(failure));
+                    }
+                    return null;
+                })
+                .toCompletableFuture();
     }
 
     /** Runs the work within this call. */
-    public static CompletionStage<Void> after(Runnable work) {
+    public static CompletableFuture<Void> after(Runnable work) {
         work.run();
         return CompletableFuture.completedFuture(null);
     }

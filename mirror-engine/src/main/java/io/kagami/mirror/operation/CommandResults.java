@@ -1,5 +1,7 @@
 package io.kagami.mirror.operation;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Desired;
@@ -17,7 +19,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /** Delays the response to a resume or recover until the source has responded for its partitions, so that the command reports a repeated failure. Used on the mirror's loop only. */
@@ -34,7 +35,6 @@ public final class CommandResults {
             List<String> topics,
             Map<MirrorPartition, Integer> epochsBefore,
             List<TopicResult> results,
-            CompletableFuture<List<TopicResult>> response,
             long deadlineMs) {
         boolean hasFailed(PartitionStatus part) {
             return part.phase() == Phase.FAILED
@@ -55,11 +55,9 @@ public final class CommandResults {
     }
 
     /** Reads the state epochs before a recover, to tell an earlier failure from a new one. */
-    public void stateEpochs(List<String> topics, Consumer<Map<MirrorPartition, Integer>> then) {
-        leaders.statuses(
-                topics,
-                statuses -> then.accept(
-                        statuses.all().collect(Collectors.toMap(PartitionStatus::id, CommandResults::stateEpoch))));
+    public CompletableFuture<Map<MirrorPartition, Integer>> stateEpochs(List<String> topics) {
+        return leaders.statuses(topics).thenApply(statuses -> statuses.all()
+                .collect(Collectors.toMap(PartitionStatus::id, CommandResults::stateEpoch)));
     }
 
     private static int stateEpoch(PartitionStatus part) {
@@ -71,29 +69,24 @@ public final class CommandResults {
      * @param epochsBefore failures up to these state epochs are ignored
      * @param results of all topics; a success is replaced if its topic fails or is not mirroring in time
      */
-    public void await(
-            List<String> topics,
-            Map<MirrorPartition, Integer> epochsBefore,
-            List<TopicResult> results,
-            CompletableFuture<List<TopicResult>> response) {
-        Command command = new Command(
-                topics, epochsBefore, results, response, mirror.executor().elapsedMs() + TIMEOUT_MS);
-        leaders.broadcast(LeaderCalls::applyDesiredStates, () -> poll(command));
+    public CompletableFuture<List<TopicResult>> await(
+            List<String> topics, Map<MirrorPartition, Integer> epochsBefore, List<TopicResult> results) {
+        Command command =
+                new Command(topics, epochsBefore, results, mirror.executor().elapsedMs() + TIMEOUT_MS);
+        return leaders.broadcast(LeaderCalls::applyDesiredStates).thenCompose(applied -> poll(command));
     }
 
-    private void poll(Command command) {
-        leaders.statuses(command.topics(), statuses -> {
+    private CompletableFuture<List<TopicResult>> poll(Command command) {
+        return leaders.statuses(command.topics()).thenCompose(statuses -> {
             boolean expired = mirror.executor().elapsedMs() >= command.deadlineMs() || !source.isReachable();
-            if (expired || statuses.all().allMatch(command::isSettled)) {
-                command.response()
-                        .complete(command.results().stream()
-                                .map(result -> result.errorCode() == 0
-                                        ? finalResult(command, result, statuses.of(result.topic()))
-                                        : result)
-                                .toList());
-            } else {
-                mirror.executor().after(leaders.pollMs(POLL_MS), () -> poll(command));
+            if (!expired && !statuses.all().allMatch(command::isSettled)) {
+                return mirror.flow().delay(leaders.pollMs(POLL_MS)).thenCompose(later -> poll(command));
             }
+            return completedFuture(command.results().stream()
+                    .map(result -> result.errorCode() == 0
+                            ? finalResult(command, result, statuses.of(result.topic()))
+                            : result)
+                    .toList());
         });
     }
 

@@ -1,7 +1,6 @@
 package io.kagami.mirror.peer;
 
 import io.kagami.mirror.core.OperationRequest;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +15,10 @@ public interface Coordinators {
 
     /** Completes with the operation's result, however long it runs. */
     default CompletionStage<MirrorResponse> run(String mirror, OperationRequest request) {
-        return Stages.of(result -> follow(mirror, request, result));
+        // A chain of stages would grow with each poll.
+        CompletableFuture<MirrorResponse> result = new CompletableFuture<>();
+        follow(mirror, request, result);
+        return result;
     }
 
     private void follow(String mirror, OperationRequest request, CompletableFuture<MirrorResponse> result) {

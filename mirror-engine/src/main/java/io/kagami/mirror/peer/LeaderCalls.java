@@ -151,7 +151,7 @@ public interface LeaderCalls {
         static CommitResult failed(Throwable failure) {
             return new CommitResult(
                     Set.of(),
-                    Texts.reason(Causes.of(failure)),
+                    Texts.reason(failure),
                     Refused.codeOf(Causes.of(failure)) == Errors.POLICY_VIOLATION.code());
         }
     }

@@ -5,6 +5,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.failover.core.OffsetGap;
 import io.kagami.mirror.loop.Batcher;
+import io.kagami.mirror.loop.Pending;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FinalLog;
@@ -18,7 +19,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,15 +38,11 @@ public final class LeaderEvents {
     private final Set<String> unknown = new HashSet<>();
 
     private boolean announcing;
-    private final Batcher<Stopping> stopping;
+    private final Batcher<Pending<FinalLog, Void>> stopping;
     private final Batcher<String> writable;
 
-    private final Batcher<Lookup<PartitionCut>> cuts;
-    private final Batcher<Lookup<OffsetGap>> gaps;
-
-    private record Lookup<T>(MirrorPartition id, CompletableFuture<Optional<T>> result) {}
-
-    private record Stopping(FinalLog log, Runnable proceed, Consumer<Throwable> failed) {}
+    private final Batcher<Pending<MirrorPartition, Optional<PartitionCut>>> cuts;
+    private final Batcher<Pending<MirrorPartition, Optional<OffsetGap>>> gaps;
 
     public LeaderEvents(MirrorContext mirror, CoordinatorLink link, Runnable onMirroring) {
         this.mirror = mirror;
@@ -55,22 +51,22 @@ public final class LeaderEvents {
         this.stopping = Batcher.lingering(mirror.executor(), this::sendStopping);
         this.cuts = Batcher.lingering(mirror.executor(), batch -> lookUp(batch, CoordinatorCalls::cutOf));
         this.gaps = Batcher.lingering(mirror.executor(), batch -> lookUp(batch, CoordinatorCalls::gapsOf));
-        this.writable = Batcher.lingering(
-                mirror.executor(), topics -> hint(coordinator -> coordinator.writable(topics), () -> {}));
+        this.writable =
+                Batcher.lingering(mirror.executor(), topics -> hint(coordinator -> coordinator.writable(topics)));
     }
 
     public void mirroringStarted() {
         onMirroring.run();
         if (!announcing) {
             announcing = true;
-            mirror.executor()
-                    .after(ANNOUNCE_MS, () -> hint(CoordinatorCalls::mirroringStarted, () -> announcing = false));
+            mirror.executor().after(ANNOUNCE_MS, () -> hint(CoordinatorCalls::mirroringStarted)
+                    .thenRun(() -> announcing = false));
         }
     }
 
     public void topicUnknown(String topic) {
         if (unknown.add(topic)) {
-            hint(coordinator -> coordinator.topicUnknown(topic), () -> unknown.remove(topic));
+            hint(coordinator -> coordinator.topicUnknown(topic)).thenRun(() -> unknown.remove(topic));
         }
     }
 
@@ -79,47 +75,44 @@ public final class LeaderEvents {
     }
 
     /** A lost hint only delays what the coordinator also does periodically. */
-    private void hint(Function<CoordinatorCalls, CompletionStage<Void>> event, Runnable ended) {
-        mirror.onLoop(link.call(TIMEOUT_MS, true, event), done -> ended.run(), failure -> {
-            ended.run();
-            LOG.atDebug()
-                    .addKeyValue("mirror", mirror.name())
-                    .addKeyValue("reason", Texts.reason(failure))
-                    .log("An event did not reach the coordinator");
-        });
+    private CompletableFuture<Void> hint(Function<CoordinatorCalls, CompletionStage<Void>> event) {
+        return Stages.accept(call(event), done -> {}, failure -> LOG.atDebug()
+                .addKeyValue("mirror", mirror.name())
+                .addKeyValue("reason", Texts.reason(failure))
+                .log("An event did not reach the coordinator"));
     }
 
-    public void beforeWritable(
-            PartitionStatus partition, long mirroredEnd, Runnable proceed, Consumer<Throwable> failed) {
-        stopping.add(new Stopping(FinalLog.of(partition, mirroredEnd), proceed, failed));
+    private <T> CompletableFuture<T> call(Function<CoordinatorCalls, CompletionStage<T>> event) {
+        return mirror.flow().on(link.call(TIMEOUT_MS, true, event));
     }
 
-    private void sendStopping(List<Stopping> batch) {
-        List<FinalLog> logs = batch.stream().map(Stopping::log).toList();
-        mirror.onLoop(
-                link.call(TIMEOUT_MS, true, coordinator -> coordinator.beforeWritable(logs)),
-                done -> batch.forEach(each -> mirror.executor().post(each.proceed())),
-                failure -> batch.forEach(each -> each.failed().accept(failure)));
+    /** Completes on the loop. */
+    public CompletableFuture<Void> beforeWritable(PartitionStatus partition, long mirroredEnd) {
+        return Pending.enqueue(FinalLog.of(partition, mirroredEnd), stopping::add);
+    }
+
+    private void sendStopping(List<Pending<FinalLog, Void>> batch) {
+        Pending.serve(
+                batch, call(coordinator -> coordinator.beforeWritable(Pending.requests(batch))), (done, log) -> done);
     }
 
     /** Completes on the loop. */
     public CompletableFuture<Optional<PartitionCut>> cutOf(MirrorPartition id) {
-        return Stages.of(result -> cuts.add(new Lookup<>(id, result)));
+        return Pending.enqueue(id, cuts::add);
     }
 
     /** Completes on the loop. */
     public CompletableFuture<Optional<OffsetGap>> gapOf(MirrorPartition id) {
-        return Stages.of(result -> gaps.add(new Lookup<>(id, result)));
+        return Pending.enqueue(id, gaps::add);
     }
 
     private <T> void lookUp(
-            List<Lookup<T>> batch,
+            List<Pending<MirrorPartition, Optional<T>>> batch,
             BiFunction<CoordinatorCalls, List<MirrorPartition>, CompletionStage<Map<MirrorPartition, T>>> call) {
-        List<MirrorPartition> ids = batch.stream().map(Lookup::id).toList();
-        mirror.onLoop(
-                link.call(TIMEOUT_MS, true, coordinator -> call.apply(coordinator, ids)),
-                found -> batch.forEach(each -> each.result().complete(Optional.ofNullable(found.get(each.id())))),
-                failure -> batch.forEach(each -> each.result().completeExceptionally(failure)));
+        Pending.serve(
+                batch,
+                call(coordinator -> call.apply(coordinator, Pending.requests(batch))),
+                (found, id) -> Optional.ofNullable(found.get(id)));
     }
 
     public CompletionStage<Void> cutMissed(Notice problem) {

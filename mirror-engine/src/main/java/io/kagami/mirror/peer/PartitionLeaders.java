@@ -1,5 +1,7 @@
 package io.kagami.mirror.peer;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
@@ -10,8 +12,6 @@ import io.kagami.mirror.cut.core.CutPlan;
 import io.kagami.mirror.cut.core.LogScan;
 import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.loop.Moment;
-import io.kagami.mirror.loop.Stages;
-import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.LeaderCalls.Commit;
 import io.kagami.mirror.peer.LeaderCalls.CommitResult;
 import io.kagami.mirror.ports.Leadership;
@@ -27,6 +27,8 @@ import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.status.TotalLag;
 import io.kagami.mirror.status.TruncationPreview;
+import io.kagami.protocol.client.admin.Batches;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -44,7 +46,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.Collectors;
@@ -56,7 +57,7 @@ import org.apache.kafka.common.protocol.Errors;
  * The only way in which the coordinator reaches partitions: splits a request of {@link LeaderCalls} by node, and merges the responses. Used on the
  * mirror's loop only.
  *
- * <p>A callback runs once, as a later task of that loop, unless the coordinator has closed. A response can be out of date when it arrives. What a node
+ * <p>A future completes in a later task of that loop, unless the coordinator has closed, and fails only where its method says so. A response can be out of date when it arrives. What a node
  * does not report is unknown, never absent.
  */
 public final class PartitionLeaders {
@@ -96,10 +97,10 @@ public final class PartitionLeaders {
         this.mirrorName = mirrorName;
     }
 
-    /** The statuses of topics of any one mirror. It never fails. */
+    /** The statuses of topics of any one mirror. */
     public CompletableFuture<StatusSnapshot> statusesIn(String owner, Collection<String> topics) {
         PartitionLeaders leaders = owner.equals(mirrorName) ? this : new PartitionLeaders(mirror, peers, owner);
-        return Stages.of(result -> leaders.statuses(topics, result::complete));
+        return leaders.statuses(topics);
     }
 
     private List<MirrorPartition> partitionsOf(Collection<String> topics) {
@@ -112,42 +113,34 @@ public final class PartitionLeaders {
                 .toList();
     }
 
-    private <T> void call(
+    private <T> CompletableFuture<List<Response<T>>> call(
             List<MirrorPartition> partitions,
             long timeoutMs,
-            BiFunction<LeaderCalls, List<MirrorPartition>, CompletionStage<T>> request,
-            Consumer<List<Response<T>>> then) {
-        call(partitions, List.of(), timeoutMs, request, then);
+            BiFunction<LeaderCalls, List<MirrorPartition>, CompletionStage<T>> request) {
+        return call(partitions, List.of(), timeoutMs, request);
     }
 
     /** @param alsoNodes get the request even if they lead none of the partitions */
-    private <T> void call(
+    private <T> CompletableFuture<List<Response<T>>> call(
             List<MirrorPartition> partitions,
             List<Integer> alsoNodes,
             long timeoutMs,
-            BiFunction<LeaderCalls, List<MirrorPartition>, CompletionStage<T>> request,
-            Consumer<List<Response<T>>> then) {
+            BiFunction<LeaderCalls, List<MirrorPartition>, CompletionStage<T>> request) {
         Map<Integer, List<MirrorPartition>> byNode = new TreeMap<>();
         alsoNodes.forEach(node -> byNode.put(node, new ArrayList<>()));
         partitions.forEach(id -> byNode.computeIfAbsent(mirror.leadership().leader(id), node -> new ArrayList<>())
                 .add(id));
-        List<Response<T>> responses = new ArrayList<>();
-        Consumer<Response<T>> collect = response -> {
-            responses.add(response);
-            if (responses.size() == byNode.size()) {
-                responses.sort(Comparator.comparingInt(Response::node));
-                then.accept(responses);
-            }
-        };
         if (byNode.isEmpty()) {
-            mirror.executor().post(() -> then.accept(responses));
+            return mirror.flow().on(completedFuture(List.of()));
         }
-        byNode.forEach((node, led) -> mirror.onLoop(
-                node == Leadership.NONE
-                        ? CompletableFuture.<T>failedFuture(noLeader(led))
-                        : request.apply(peers.on(node, LeaderCalls.class, mirrorName, timeoutMs), led),
-                value -> collect.accept(new Response<>(node, led, value, null)),
-                failure -> collect.accept(new Response<>(node, led, null, failure))));
+        List<CompletableFuture<Response<T>>> responses = new ArrayList<>();
+        byNode.forEach((node, led) -> responses.add(mirror.flow()
+                .on(
+                        node == Leadership.NONE
+                                ? CompletableFuture.<T>failedFuture(noLeader(led))
+                                : request.apply(peers.on(node, LeaderCalls.class, mirrorName, timeoutMs), led))
+                .handle((value, failure) -> new Response<>(node, led, value, failure))));
+        return Tasks.all(responses);
     }
 
     private Refused noLeader(List<MirrorPartition> partitions) {
@@ -171,44 +164,35 @@ public final class PartitionLeaders {
         return Math.max(minimumMs, allowanceMs() / 10);
     }
 
-    /** It completes on the loop, and never fails. */
     public CompletableFuture<StatusSnapshot> statuses(Collection<String> topics) {
-        return Stages.of(result -> statuses(topics, result::complete));
-    }
-
-    public void statuses(Collection<String> topics, Consumer<StatusSnapshot> then) {
-        statuses(topics, 0, then);
+        return statuses(topics, 0);
     }
 
     /** @param patienceMs a slow leader gets at least this long */
-    public void statuses(Collection<String> topics, long patienceMs, Consumer<StatusSnapshot> then) {
-        statuses(topics, List.of(), usualMs -> Math.max(usualMs, patienceMs), then);
+    public CompletableFuture<StatusSnapshot> statuses(Collection<String> topics, long patienceMs) {
+        return statuses(topics, List.of(), usualMs -> Math.max(usualMs, patienceMs));
     }
 
     /** Also gets the notes of brokers that lead none of the partitions: they must be able to connect before they are elected. */
-    public void statusesOfAllBrokers(Collection<String> topics, Consumer<StatusSnapshot> then) {
-        statuses(
-                topics,
-                mirror.leadership().otherBrokers(),
-                usualMs -> Math.min(usualMs, DESCRIBE_TIMEOUT_MAX_MS),
-                then);
+    public CompletableFuture<StatusSnapshot> statusesOfAllBrokers(Collection<String> topics) {
+        return statuses(
+                topics, mirror.leadership().otherBrokers(), usualMs -> Math.min(usualMs, DESCRIBE_TIMEOUT_MAX_MS));
     }
 
-    private void statuses(
-            Collection<String> topics,
-            List<Integer> alsoNodes,
-            LongUnaryOperator timeoutMs,
-            Consumer<StatusSnapshot> then) {
+    private CompletableFuture<StatusSnapshot> statuses(
+            Collection<String> topics, List<Integer> alsoNodes, LongUnaryOperator timeoutMs) {
         List<MirrorPartition> partitions = partitionsOf(topics);
         partitionsMax = Math.max(partitionsMax, partitions.size());
         Moment start = Moment.now(mirror.executor());
-        call(
-                partitions,
-                alsoNodes,
-                timeoutMs.applyAsLong(STATUS_TIMEOUT_MS + allowanceMs()),
-                (peer, led) -> clockAheadMs(peer, start)
-                        .thenCombine(peer.statuses(topicsOf(led)), (aheadMs, statuses) -> statuses.earlierBy(aheadMs)),
-                responses -> then.accept(merge(responses).earlierBy(-start.clockJumpMs(mirror.executor()))));
+        return call(
+                        partitions,
+                        alsoNodes,
+                        timeoutMs.applyAsLong(STATUS_TIMEOUT_MS + allowanceMs()),
+                        (peer, led) -> clockAheadMs(peer, start)
+                                .thenCombine(
+                                        peer.statuses(topicsOf(led)),
+                                        (aheadMs, statuses) -> statuses.earlierBy(aheadMs)))
+                .thenApply(responses -> merge(responses).earlierBy(-start.clockJumpMs(mirror.executor())));
     }
 
     /**
@@ -250,31 +234,26 @@ public final class PartitionLeaders {
     }
 
     /** One for each partition, at a fraction of the cost of {@link #statuses}. */
-    public void logStatuses(List<LocalTopic> topics, Consumer<List<LogStatus>> then) {
+    public CompletableFuture<List<LogStatus>> logStatuses(List<LocalTopic> topics) {
         if (!mirror.cluster().supports(Feature.FORMAT_8)) {
-            statuses(
-                    topics.stream().map(LocalTopic::name).toList(),
-                    statuses -> then.accept(statuses.all().map(LogStatus::of).toList()));
-            return;
+            return statuses(topics.stream().map(LocalTopic::name).toList())
+                    .thenApply(statuses -> statuses.all().map(LogStatus::of).toList());
         }
         List<MirrorPartition> partitions = new ArrayList<>();
         topics.forEach(topic -> partitions.addAll(mirror.partitionsOf(topic)));
         partitionsMax = Math.max(partitionsMax, partitions.size());
-        call(
-                partitions,
-                STATUS_TIMEOUT_MS + allowanceMs(),
-                LeaderCalls::logStatuses,
-                responses -> then.accept(responses.stream()
+        return call(partitions, STATUS_TIMEOUT_MS + allowanceMs(), LeaderCalls::logStatuses)
+                .thenApply(responses -> responses.stream()
                         .flatMap(response -> response.failure() == null
                                 ? response.value().stream()
                                 : response.partitions().stream().map(LogStatus::unknown))
-                        .toList()));
+                        .toList());
     }
 
-    /** One for each partition. It never fails. */
+    /** One for each partition. */
     public CompletableFuture<List<ForwardStatus>> forwardStatuses(Collection<String> topics) {
-        return Stages.of(result -> call(
-                partitionsOf(topics), STATUS_TIMEOUT_MS + allowanceMs(), LeaderCalls::forwardStatuses, responses -> {
+        return call(partitionsOf(topics), STATUS_TIMEOUT_MS + allowanceMs(), LeaderCalls::forwardStatuses)
+                .thenApply(responses -> {
                     Map<MirrorPartition, ForwardStatus> all = new LinkedHashMap<>();
                     for (Response<List<ForwardStatus>> response : responses) {
                         String reason = response.failure() == null ? "its leader is changing" : response.reason();
@@ -283,68 +262,69 @@ public final class PartitionLeaders {
                                 .flatMap(List::stream)
                                 .forEach(status -> all.put(status.id(), status));
                     }
-                    result.complete(List.copyOf(all.values()));
-                }));
+                    return List.copyOf(all.values());
+                });
     }
 
     /** Leaves little for a stop to flush. Failures are ignored, because the stop flushes again and reports them. */
-    public void flush(List<String> topics, Runnable then) {
-        if (topics.isEmpty()) {
-            then.run();
-            return;
-        }
-        callBrokers(FLUSH_TIMEOUT_MS, peer -> peer.flush(topics), responses -> then.run());
+    public CompletableFuture<?> flush(List<String> topics) {
+        return topics.isEmpty() ? completedFuture(null) : callBrokers(FLUSH_TIMEOUT_MS, peer -> peer.flush(topics));
     }
 
     /** Reaches this broker and all other active ones. */
-    private <T> void callBrokers(
-            long timeoutMs, Function<LeaderCalls, CompletionStage<T>> request, Consumer<List<Response<T>>> then) {
+    private <T> CompletableFuture<List<Response<T>>> callBrokers(
+            long timeoutMs, Function<LeaderCalls, CompletionStage<T>> request) {
         List<Integer> nodes = new ArrayList<>(mirror.leadership().otherBrokers());
         nodes.add(mirror.leadership().self());
-        call(List.of(), nodes, timeoutMs, (peer, led) -> request.apply(peer), then);
+        return call(List.of(), nodes, timeoutMs, (peer, led) -> request.apply(peer));
     }
 
     /** By node, how far its wall clock is ahead of this node's, rounded down. It omits the brokers that do not respond. */
-    public void clocksAhead(Consumer<Map<Integer, Long>> then) {
-        call(
-                List.of(),
-                mirror.leadership().otherBrokers(),
-                STATUS_TIMEOUT_MS,
-                (peer, led) -> peer.clockMs()
-                        .thenApply(peerMs -> peerMs - mirror.executor().nowMs()),
-                responses -> then.accept(responses.stream()
+    public CompletableFuture<Map<Integer, Long>> clocksAhead() {
+        return call(List.of(), mirror.leadership().otherBrokers(), STATUS_TIMEOUT_MS, (peer, led) -> peer.clockMs()
+                        .thenApply(peerMs -> peerMs - mirror.executor().nowMs()))
+                .thenApply(responses -> responses.stream()
                         .filter(response -> response.failure() == null)
-                        .collect(Collectors.toMap(Response::node, Response::value))));
+                        .collect(Collectors.toMap(Response::node, Response::value)));
     }
 
-    public void lag(Consumer<TotalLag> then) {
-        call(
-                partitionsOf(mirror.topicNames()),
-                STATUS_TIMEOUT_MS + allowanceMs(),
-                (peer, led) -> peer.lag(topicsOf(led)),
-                responses -> then.accept(responses.stream()
+    public CompletableFuture<TotalLag> lag() {
+        return call(
+                        partitionsOf(mirror.topicNames()),
+                        STATUS_TIMEOUT_MS + allowanceMs(),
+                        (peer, led) -> peer.lag(topicsOf(led)))
+                .thenApply(responses -> responses.stream()
                         .map(response -> (response.failure() == null ? response.value() : TotalLag.NONE)
                                 .expecting(response.partitions().size()))
-                        .reduce(TotalLag.NONE, TotalLag::plus)));
+                        .reduce(TotalLag.NONE, TotalLag::plus));
     }
 
     /** Sends a request to the topic's leaders without waiting for them. It can be lost, so the caller must repeat it. */
     public void send(String topic, Function<LeaderCalls, CompletionStage<Void>> request) {
-        call(partitionsOf(List.of(topic)), STATUS_TIMEOUT_MS, (peer, led) -> request.apply(peer), responses -> {});
+        call(partitionsOf(List.of(topic)), STATUS_TIMEOUT_MS, (peer, led) -> request.apply(peer));
     }
 
     /** Sends a request to all brokers, and ignores failures. It only hastens what a node also does when its metadata changes. */
-    public void broadcast(Function<LeaderCalls, CompletionStage<Void>> request, Runnable then) {
-        callBrokers(STATUS_TIMEOUT_MS, request, responses -> then.run());
+    public CompletableFuture<Void> broadcast(Function<LeaderCalls, CompletionStage<Void>> request) {
+        return callBrokers(STATUS_TIMEOUT_MS, request).thenApply(responses -> null);
     }
 
     /** Sends a request to this broker and all other active ones, and fails if one of them does. */
     public CompletableFuture<Void> callAll(Function<LeaderCalls, CompletionStage<Void>> request) {
-        return Stages.of(result -> callBrokers(STATUS_TIMEOUT_MS, request, responses -> responses.stream()
+        return callBrokers(STATUS_TIMEOUT_MS, request)
+                .thenCompose(PartitionLeaders::values)
+                .thenApply(all -> null);
+    }
+
+    /** Fails with the first failure. */
+    private static <T> CompletableFuture<List<T>> values(List<Response<T>> responses) {
+        return responses.stream()
                 .map(Response::failure)
                 .filter(Objects::nonNull)
                 .findFirst()
-                .ifPresentOrElse(result::completeExceptionally, () -> result.complete(null))));
+                .map(CompletableFuture::<List<T>>failedFuture)
+                .orElseGet(() ->
+                        completedFuture(responses.stream().map(Response::value).toList()));
     }
 
     /** The leader on this node, which shares the coordinator's metadata of the source. */
@@ -352,97 +332,90 @@ public final class PartitionLeaders {
         return peers.on(mirror.leadership().self(), LeaderCalls.class, mirrorName, STATUS_TIMEOUT_MS);
     }
 
-    public void compareTails(Collection<String> topics, Consumer<Map<String, String>> then) {
-        call(partitionsOf(topics), WORK_TIMEOUT_MS, (peer, led) -> peer.compareTails(led), responses -> {
-            Map<String, String> reasons = new HashMap<>();
-            for (Response<Map<String, String>> response : responses) {
-                if (response.failure() == null) {
-                    reasons.putAll(response.value());
-                } else {
-                    response.partitions()
-                            .forEach(id -> reasons.putIfAbsent(
-                                    id.topic(), "partition " + id.partition() + ": " + response.reason()));
-                }
-            }
-            then.accept(reasons);
-        });
+    public CompletableFuture<Map<String, String>> compareTails(Collection<String> topics) {
+        return call(partitionsOf(topics), WORK_TIMEOUT_MS, (peer, led) -> peer.compareTails(led))
+                .thenApply(responses -> {
+                    Map<String, String> reasons = new HashMap<>();
+                    for (Response<Map<String, String>> response : responses) {
+                        if (response.failure() == null) {
+                            reasons.putAll(response.value());
+                        } else {
+                            response.partitions()
+                                    .forEach(id -> reasons.putIfAbsent(
+                                            id.topic(), "partition " + id.partition() + ": " + response.reason()));
+                        }
+                    }
+                    return reasons;
+                });
     }
 
     /** See {@link LeaderCalls#matchLogs}. */
-    public void matchLogs(List<String> topics, Consumer<Map<String, LogMatch>> then) {
-        call(partitionsOf(topics), STATUS_TIMEOUT_MS + allowanceMs(), (peer, led) -> peer.matchLogs(led), responses -> {
-            Map<String, LogMatch> matches = new TreeMap<>();
-            for (Response<Map<String, LogMatch>> response : responses) {
-                response.partitions()
-                        .forEach(id -> matches.merge(
-                                id.topic(),
-                                response.failure() == null ? response.value().get(id.topic()) : LogMatch.UNKNOWN,
-                                LogMatch::and));
-            }
-            then.accept(matches);
-        });
+    public CompletableFuture<Map<String, LogMatch>> matchLogs(List<String> topics) {
+        return call(partitionsOf(topics), STATUS_TIMEOUT_MS + allowanceMs(), (peer, led) -> peer.matchLogs(led))
+                .thenApply(responses -> {
+                    Map<String, LogMatch> matches = new TreeMap<>();
+                    for (Response<Map<String, LogMatch>> response : responses) {
+                        response.partitions()
+                                .forEach(id -> matches.merge(
+                                        id.topic(),
+                                        response.failure() == null
+                                                ? response.value().get(id.topic())
+                                                : LogMatch.UNKNOWN,
+                                        LogMatch::and));
+                    }
+                    return matches;
+                });
     }
 
-    /** See {@link LeaderCalls#countRemovals}. */
-    public void countRemovals(
-            Map<MirrorPartition, Long> sourceStarts,
-            Map<String, String> configs,
-            Consumer<RemovalCount> then,
-            Consumer<String> failed) {
-        call(
-                List.copyOf(sourceStarts.keySet()),
-                WORK_TIMEOUT_MS,
-                (peer, led) -> peer.countRemovals(
-                        led.stream().collect(Collectors.toMap(id -> id, sourceStarts::get)), configs),
-                responses -> responses.stream()
-                        .filter(response -> response.failure() != null)
-                        .findFirst()
-                        .ifPresentOrElse(
-                                response -> failed.accept(response.reason()),
-                                () -> then.accept(responses.stream()
-                                        .map(Response::value)
-                                        .reduce(RemovalCount.NONE, RemovalCount::plus))));
+    /** See {@link LeaderCalls#countRemovals}. Fails if a leader does. */
+    public CompletableFuture<RemovalCount> countRemovals(
+            Map<MirrorPartition, Long> sourceStarts, Map<String, String> configs) {
+        return call(
+                        List.copyOf(sourceStarts.keySet()),
+                        WORK_TIMEOUT_MS,
+                        (peer, led) -> peer.countRemovals(
+                                led.stream().collect(Collectors.toMap(id -> id, sourceStarts::get)), configs))
+                .thenCompose(PartitionLeaders::values)
+                .thenApply(counts -> counts.stream().reduce(RemovalCount.NONE, RemovalCount::plus));
     }
 
-    public void previewTruncation(
-            LocalTopic topic,
-            Set<Permit> permits,
-            List<KnownCommon.Memory> sourceMemory,
-            Consumer<TruncationPreview> then) {
-        call(
-                mirror.partitionsOf(topic),
-                WORK_TIMEOUT_MS,
-                (peer, led) -> peer.previewTruncation(LeaderCalls.Topic.of(topic), led, permits, sourceMemory),
-                responses -> then.accept(responses.stream()
+    public CompletableFuture<TruncationPreview> previewTruncation(
+            LocalTopic topic, Set<Permit> permits, List<KnownCommon.Memory> sourceMemory) {
+        return call(
+                        mirror.partitionsOf(topic),
+                        WORK_TIMEOUT_MS,
+                        (peer, led) -> peer.previewTruncation(LeaderCalls.Topic.of(topic), led, permits, sourceMemory))
+                .thenApply(responses -> responses.stream()
                         .map(response -> response.failure() == null
                                 ? response.value()
                                 : TruncationPreview.failed("partition "
                                         + response.partitions().get(0).partition() + " cannot be checked: "
                                         + response.reason()))
-                        .reduce(TruncationPreview.NOTHING, TruncationPreview::plus)));
+                        .reduce(TruncationPreview.NOTHING, TruncationPreview::plus));
     }
 
-    /** Omits the partitions whose leaders do not respond. It never fails. */
+    /** Omits the partitions whose leaders do not respond. */
     public CompletableFuture<List<Map<MirrorPartition, LogScan>>> scan(List<LeaderCalls.Scan> scans) {
         Map<MirrorPartition, LeaderCalls.Scan> byPartition = new LinkedHashMap<>(2 * scans.size());
         scans.forEach(scan -> byPartition.put(scan.partition(), scan));
-        return Stages.of(result -> call(
-                List.copyOf(byPartition.keySet()),
-                STATUS_TIMEOUT_MS + allowanceMs(),
-                (peer, led) -> peer.scan(led.stream().map(byPartition::get).toList()),
-                responses -> result.complete(responses.stream()
+        return call(
+                        List.copyOf(byPartition.keySet()),
+                        STATUS_TIMEOUT_MS + allowanceMs(),
+                        (peer, led) ->
+                                peer.scan(led.stream().map(byPartition::get).toList()))
+                .thenApply(responses -> responses.stream()
                         .map(Response::value)
                         .filter(Objects::nonNull)
-                        .toList())));
+                        .toList());
     }
 
-    /** One for each partition. It never fails. */
+    /** One for each partition. */
     public CompletableFuture<Map<MirrorPartition, CutPlan>> planCut(Map<MirrorPartition, PartitionCut> cuts) {
-        return Stages.of(result -> call(
-                List.copyOf(cuts.keySet()),
-                WORK_TIMEOUT_MS,
-                (peer, led) -> peer.planCut(led.stream().collect(Collectors.toMap(id -> id, cuts::get))),
-                responses -> {
+        return call(
+                        List.copyOf(cuts.keySet()),
+                        WORK_TIMEOUT_MS,
+                        (peer, led) -> peer.planCut(led.stream().collect(Collectors.toMap(id -> id, cuts::get))))
+                .thenApply(responses -> {
                     Map<MirrorPartition, CutPlan> all = new LinkedHashMap<>();
                     responses.forEach(response -> response.partitions()
                             .forEach(id -> all.put(
@@ -451,30 +424,30 @@ public final class PartitionLeaders {
                                             ? response.value().get(id)
                                             : CutPlan.refused(
                                                     StatusCode.CUT_LOG_UNREADABLE.of(id, response.reason())))));
-                    result.complete(all);
-                }));
+                    return all;
+                });
     }
 
     /** Splits topics into batches for {@link #stopReports}. */
     public static List<List<LocalTopic>> batches(List<LocalTopic> topics) {
-        return Windows.split(topics, REPORTS_PER_BATCH, REPORTS_PER_BATCH, LocalTopic::partitions);
+        return Batches.split(topics, REPORTS_PER_BATCH, REPORTS_PER_BATCH, LocalTopic::partitions);
     }
 
     /** Omits the partitions whose leaders do not respond. */
-    public void stopReports(List<LocalTopic> topics, Consumer<List<StopReport>> then) {
-        call(
-                topics.stream()
-                        .flatMap(topic -> mirror.partitionsOf(topic).stream())
-                        .toList(),
-                WORK_TIMEOUT_MS,
-                (peer, led) -> {
-                    Set<String> names = new HashSet<>(topicsOf(led));
-                    return peer.stopReportsOfAll(topics.stream()
-                            .filter(topic -> names.contains(topic.name()))
-                            .map(LeaderCalls.Topic::of)
-                            .toList());
-                },
-                responses -> then.accept(responses.stream()
+    public CompletableFuture<List<StopReport>> stopReports(List<LocalTopic> topics) {
+        return call(
+                        topics.stream()
+                                .flatMap(topic -> mirror.partitionsOf(topic).stream())
+                                .toList(),
+                        WORK_TIMEOUT_MS,
+                        (peer, led) -> {
+                            Set<String> names = new HashSet<>(topicsOf(led));
+                            return peer.stopReportsOfAll(topics.stream()
+                                    .filter(topic -> names.contains(topic.name()))
+                                    .map(LeaderCalls.Topic::of)
+                                    .toList());
+                        })
+                .thenApply(responses -> responses.stream()
                         .filter(response -> response.failure() == null)
                         .flatMap(response -> {
                             Set<MirrorPartition> led = new HashSet<>(response.partitions());
@@ -482,20 +455,21 @@ public final class PartitionLeaders {
                                     .flatMap(List::stream)
                                     .filter(report -> led.contains(report.id()));
                         })
-                        .toList()));
+                        .toList());
     }
 
-    /** @param then gets a result for each commit, in the same order; a commit has failed if it has on any node */
-    public void commit(List<Commit> commits, Consumer<List<CommitResult>> then) {
-        call(
-                commits.stream()
-                        .flatMap(commit -> commit.offsets().stream())
-                        .map(FencedOffset::partition)
-                        .distinct()
-                        .toList(),
-                WORK_TIMEOUT_MS,
-                (peer, led) -> peer.commitAll(List.copyOf(share(commits, led).values())),
-                responses -> {
+    /** Completes with a result for each commit, in the same order. A commit has failed if it has on any node. */
+    public CompletableFuture<List<CommitResult>> commit(List<Commit> commits) {
+        return call(
+                        commits.stream()
+                                .flatMap(commit -> commit.offsets().stream())
+                                .map(FencedOffset::partition)
+                                .distinct()
+                                .toList(),
+                        WORK_TIMEOUT_MS,
+                        (peer, led) ->
+                                peer.commitAll(List.copyOf(share(commits, led).values())))
+                .thenApply(responses -> {
                     List<CommitResult> results = new ArrayList<>(
                             Collections.nCopies(commits.size(), new CommitResult(Set.of(), null, false)));
                     for (Response<List<CommitResult>> response : responses) {
@@ -507,7 +481,7 @@ public final class PartitionLeaders {
                             results.set(index, results.get(index).plus(part));
                         }
                     }
-                    then.accept(results);
+                    return results;
                 });
     }
 

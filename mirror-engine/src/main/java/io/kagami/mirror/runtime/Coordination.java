@@ -123,7 +123,7 @@ final class Coordination {
 
         @Override
         public boolean inLoop() {
-            return loop.inLoop();
+            return loop.inLoop() && !closed;
         }
     }
 }

@@ -1,10 +1,13 @@
 package io.kagami.mirror.runtime;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.inspect.StartPlan;
 import io.kagami.mirror.loop.MirrorLoop;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -47,20 +50,14 @@ public final class Inspections {
         MirrorLoop loop = mirrors.loop("plan-" + mirror);
         MirrorContext context = mirrors.context(mirror, config, loop, new SimpleMeterRegistry());
         ClusterClient client = mirrors.planClient(mirror, config);
-        CompletableFuture<PlanClusterMirrorResponse> response = new CompletableFuture<>();
-        context.onLoop(
-                client.metadata(List.of()),
+        CompletableFuture<PlanClusterMirrorResponse> response = Stages.branch(
+                context.flow().on(client.metadata(List.of())),
                 metadata -> {
                     // A source whose id is already known is not pinned.
                     String id = config.expectedClusterId() == null ? metadata.clusterId() : config.expectedClusterId();
-                    try {
-                        StartPlan.ofNewMirror(
-                                context, new SourceCluster(context, client, id, other -> {}), start, response);
-                    } catch (Refused e) {
-                        response.completeExceptionally(e);
-                    }
+                    return StartPlan.ofNewMirror(context, new SourceCluster(context, client, id, other -> {}), start);
                 },
-                failure -> response.complete(StartPlan.unreachable(config, failure)));
+                failure -> completedFuture(StartPlan.unreachable(config, failure)));
         loop.after(
                 TimeUnit.SECONDS.toMillis(NEW_MIRROR_TIMEOUT_S),
                 () -> response.completeExceptionally(new Refused(

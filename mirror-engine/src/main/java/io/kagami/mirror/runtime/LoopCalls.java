@@ -9,8 +9,8 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Serves each call to a mirror on this node as a task of its loop, whichever node has made it. Thread-safe. */
@@ -22,13 +22,17 @@ final class LoopCalls {
         this.loop = loop;
     }
 
-    <T> CompletionStage<T> serve(Consumer<CompletableFuture<T>> work) {
+    <T> CompletionStage<T> serve(Supplier<CompletionStage<T>> work) {
+        return serve(response -> work.get());
+    }
+
+    private <T> CompletionStage<T> serve(Function<CompletableFuture<?>, CompletionStage<? extends T>> work) {
         CompletableFuture<T> response = new CompletableFuture<>();
         requests.add(response);
         loop.post(() -> {
             try {
                 if (!response.isDone()) {
-                    work.accept(response);
+                    Stages.forward(work.apply(response), response);
                 }
             } catch (Refused e) {
                 response.completeExceptionally(e);
@@ -48,10 +52,8 @@ final class LoopCalls {
      * @param target runs on the loop with the response of each call, and returns the object that serves it
      */
     <T> T view(Class<T> calls, Function<CompletableFuture<?>, T> target) {
-        InvocationHandler onLoop = (proxy, method, arguments) -> serve(response -> {
-            Object stage = Reflection.call(() -> method.invoke(target.apply(response), arguments));
-            Stages.forward((CompletionStage<?>) stage, response);
-        });
+        InvocationHandler onLoop = (proxy, method, arguments) -> serve(response ->
+                (CompletionStage<?>) Reflection.call(() -> method.invoke(target.apply(response), arguments)));
         return calls.cast(Proxy.newProxyInstance(calls.getClassLoader(), new Class<?>[] {calls}, onLoop));
     }
 

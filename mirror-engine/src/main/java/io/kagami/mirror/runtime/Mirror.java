@@ -5,7 +5,6 @@ import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.copy.fetch.FlightBudget;
 import io.kagami.mirror.copy.leader.DeletionReview;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.CoordinatorCalls;
 import io.kagami.mirror.peer.CoordinatorLink;
 import io.kagami.mirror.peer.LeaderCalls;
@@ -239,28 +238,29 @@ final class Mirror implements MirrorPeers {
 
     /** Thread-safe. */
     CompletionStage<Boolean> sourceResponds() {
-        return calls.serve(result -> Stages.forward(probe.responds(), result));
+        return calls.serve(probe::responds);
     }
 
     /** Reads batches of a mirror topic from the source. Thread-safe. */
     CompletionStage<RangeReader.Batches> readSource(String topic, int partition, long offset, int bytes) {
-        return calls.serve(result -> ranges.read(SourceKey.of(ownTopic(topic), partition), offset, bytes, result));
+        return calls.serve(() -> ranges.read(SourceKey.of(ownTopic(topic), partition), offset, bytes)
+                .whenComplete((batches, failure) -> {
+                    // Closing the mirror has failed the response, so no caller gets these.
+                    if (closed && batches != null) {
+                        batches.close();
+                    }
+                }));
     }
 
     /** See {@link CoordinatorCalls#beforeRepair}. Thread-safe. */
     CompletionStage<Void> beforeRepair(MirrorPartition id) {
-        return calls.serve(result -> {
-            if (mirror.config().keepsCut()) {
-                mirror.onLoop(events.beforeRepair(id), result::complete, result::completeExceptionally);
-            } else {
-                result.complete(null);
-            }
-        });
+        return calls.serve(
+                () -> mirror.config().keepsCut() ? events.beforeRepair(id) : CompletableFuture.completedFuture(null));
     }
 
     /** Whether compaction may have removed records of a mirror topic on either cluster. Thread-safe. */
     CompletionStage<Boolean> isCompacted(String topic) {
-        return calls.serve(result -> result.complete(mirror.compacted(topic)
+        return calls.serve(() -> CompletableFuture.completedFuture(mirror.compacted(topic)
                 || configs.sourceConfigs()
                         .last(topic)
                         .filter(onSource -> onSource.values()
@@ -271,11 +271,8 @@ final class Mirror implements MirrorPeers {
 
     /** Stores the lag if this node is the coordinator. Thread-safe. */
     CompletionStage<Void> checkpoint() {
-        return calls.serve(result -> Stages.forward(
-                isCoordinator()
-                        ? coordination.coordinator().checkpoint()
-                        : CompletableFuture.<Void>completedFuture(null),
-                result));
+        return calls.serve(() ->
+                isCoordinator() ? coordination.coordinator().checkpoint() : CompletableFuture.completedFuture(null));
     }
 
     private LocalTopic ownTopic(String name) {

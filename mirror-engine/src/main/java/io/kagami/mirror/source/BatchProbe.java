@@ -1,5 +1,7 @@
 package io.kagami.mirror.source;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.log.StartDigest;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.BatchWalker;
@@ -8,13 +10,13 @@ import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.SameRecords;
 import io.kagami.mirror.core.TailSearch.Verdict;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.records.RecordSlices;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
@@ -29,8 +31,7 @@ public final class BatchProbe {
 
     private final LeaderContext mirror;
     private final SourceCluster source;
-    private final Deque<Runnable> waiting = new ArrayDeque<>();
-    private int running;
+    private final Flow.Gate comparisons;
 
     /** The result of a comparison. */
     public sealed interface Outcome {
@@ -73,6 +74,7 @@ public final class BatchProbe {
     public BatchProbe(LeaderContext mirror, SourceCluster source) {
         this.mirror = mirror;
         this.source = source;
+        this.comparisons = new Flow.Gate(mirror.flow(), AT_ONCE);
     }
 
     /** Whether the source still has the log's last offset, and the destination has that record or its digest. */
@@ -81,96 +83,74 @@ public final class BatchProbe {
                 && (!at.isEmpty() || mirror.local().startDigest(id).isPresent());
     }
 
-    /**
-     * Compares the last batch that ends at or below the offset. At the log start offset, it compares the digest of the deleted record before it.
-     * {@code then} runs once, in a later task.
-     */
-    public void compare(MirrorPartition id, long below, Consumer<Outcome> then) {
-        waiting.add(() -> start(id, below, outcome -> {
-            running--;
-            then.accept(outcome);
-            begin();
-        }));
-        begin();
-    }
-
-    private void begin() {
-        while (running < AT_ONCE && !waiting.isEmpty()) {
-            running++;
-            waiting.poll().run();
-        }
+    /** Compares the last batch that ends at or below the offset. At the log start offset, it compares the digest of the deleted record before it. */
+    public CompletableFuture<Outcome> compare(MirrorPartition id, long below) {
+        return comparisons.run(() -> start(id, below));
     }
 
     /** An idle log may have no local batch. As long as the source has the same last one, mirroring needs no bucket. */
-    private void start(MirrorPartition id, long below, Consumer<Outcome> then) {
+    private CompletableFuture<Outcome> start(MirrorPartition id, long below) {
         Integer crc = mirror.local().evictedCrc(id, below).orElse(null);
         if (crc == null) {
-            read(id, below, then);
-            return;
+            return read(id, below);
         }
-        source.probes()
-                .read(
-                        id,
-                        below - 1,
-                        DELETED_BATCH_BYTES,
-                        data -> {
-                            ByteBuffer theirs = RecordSlices.of(data);
-                            int at = theirs.position();
-                            if (BatchWalker.walk(theirs, true).batches() > 0
-                                    && BatchHeader.lastOffset(theirs, at) == below - 1
-                                    && BatchHeader.crc(theirs, at) == crc) {
-                                then.accept(
-                                        new Outcome.Compared(BatchHeader.baseOffset(theirs, at), below, Verdict.SAME));
-                            } else {
-                                read(id, below, then);
-                            }
-                        },
-                        reason -> then.accept(new Outcome.Unavailable(reason)));
+        return probe(id, below - 1, DELETED_BATCH_BYTES, data -> {
+            ByteBuffer theirs = RecordSlices.of(data);
+            int at = theirs.position();
+            return BatchWalker.walk(theirs, true).batches() > 0
+                            && BatchHeader.lastOffset(theirs, at) == below - 1
+                            && BatchHeader.crc(theirs, at) == crc
+                    ? completedFuture(new Outcome.Compared(BatchHeader.baseOffset(theirs, at), below, Verdict.SAME))
+                    : read(id, below);
+        });
     }
 
-    private void read(MirrorPartition id, long below, Consumer<Outcome> then) {
-        mirror.onLoop(
-                mirror.local().lastBatch(id, below),
+    private CompletableFuture<Outcome> read(MirrorPartition id, long below) {
+        return Stages.branch(
+                mirror.flow().on(mirror.local().lastBatch(id, below)),
                 found -> found.map(Copy::of)
                         .or(() -> mirror.local()
                                 .startDigest(id)
                                 .filter(digest -> digest.startOffset() == below)
                                 .map(Copy::of))
-                        .ifPresentOrElse(
-                                destination -> request(id, destination, 1, then),
-                                () -> then.accept(new Outcome.None())),
-                failure -> then.accept(
-                        new Outcome.Unavailable("the destination log cannot be read: " + Texts.reason(failure))));
+                        .map(destination -> request(id, destination, 1))
+                        .orElseGet(() -> completedFuture(new Outcome.None())),
+                failure -> unavailable("the destination log cannot be read: " + Texts.reason(failure)));
     }
 
-    private void request(MirrorPartition id, Copy destination, int attempt, Consumer<Outcome> then) {
+    private CompletableFuture<Outcome> request(MirrorPartition id, Copy destination, int attempt) {
         long base = destination.base();
         long next = destination.next();
-        Consumer<String> failed = reason -> then.accept(new Outcome.Unavailable(reason));
-        Consumer<PartitionData> beyond = data -> then.accept(new Outcome.Beyond(base, next, isOutOfRange(data)));
-        Consumer<PartitionData> compare = data -> {
+        Function<PartitionData, CompletableFuture<Outcome>> beyond =
+                data -> completedFuture(new Outcome.Beyond(base, next, isOutOfRange(data)));
+        return probe(id, next - 1, destination.bytes(), data -> {
             ByteBuffer batches = RecordSlices.of(data);
             Walk walk = BatchWalker.walk(batches, true);
             if (isOutOfRange(data)) {
-                beyond.accept(data);
+                return beyond.apply(data);
             } else if (!batches.hasRemaining() && data.highWatermark() >= next) {
-                then.accept(new Outcome.Compared(base, next, Verdict.UNKNOWN));
+                return completedFuture(new Outcome.Compared(base, next, Verdict.UNKNOWN));
             } else if (!batches.hasRemaining()) {
                 // A log that ends at this offset looks like a lagging high watermark. The next offset tells them apart.
-                source.probes().read(id, next, destination.bytes(), beyond, failed);
+                return probe(id, next, destination.bytes(), beyond);
             } else if (walk.batches() == 0) {
-                failed.accept("invalid data from the source: "
+                return unavailable("invalid data from the source: "
                         + (walk.fault() == null ? "an incomplete batch" : walk.fault()));
-            } else {
-                Verdict verdict = destination.judge().apply(batches.slice(batches.position(), walk.validBytes()));
-                if (verdict == Verdict.UNKNOWN && attempt < ATTEMPTS_MAX) {
-                    request(id, destination, attempt + 1, then);
-                } else {
-                    then.accept(new Outcome.Compared(base, next, verdict));
-                }
             }
-        };
-        source.probes().read(id, next - 1, destination.bytes(), compare, failed);
+            Verdict verdict = destination.judge().apply(batches.slice(batches.position(), walk.validBytes()));
+            return verdict == Verdict.UNKNOWN && attempt < ATTEMPTS_MAX
+                    ? request(id, destination, attempt + 1)
+                    : completedFuture(new Outcome.Compared(base, next, verdict));
+        });
+    }
+
+    private CompletableFuture<Outcome> probe(
+            MirrorPartition id, long offset, int bytes, Function<PartitionData, CompletableFuture<Outcome>> next) {
+        return source.probes().read(id, offset, bytes, next, BatchProbe::unavailable);
+    }
+
+    private static CompletableFuture<Outcome> unavailable(String reason) {
+        return completedFuture(new Outcome.Unavailable(reason));
     }
 
     private static boolean isOutOfRange(PartitionData data) {

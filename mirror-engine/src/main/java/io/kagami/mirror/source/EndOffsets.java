@@ -2,17 +2,16 @@ package io.kagami.mirror.source;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.protocol.client.admin.AdminDriver.Job;
 import io.kagami.protocol.client.admin.Limits;
 import io.kagami.protocol.client.admin.OffsetQuery;
 import io.kagami.protocol.client.admin.Result;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
@@ -30,9 +29,9 @@ public final class EndOffsets {
 
     private EndOffsets() {}
 
-    /** Calls {@code done} once, with an entry for each partition. The leaders are those of the last metadata. */
-    public static void read(SourceCluster source, Collection<SourceKey> keys, Consumer<Map<SourceKey, End>> done) {
-        read(source, keys, OffsetQuery.HIGH_WATERMARK, done);
+    /** Completes with an entry for each partition, and never fails. The leaders are those of the last metadata. */
+    public static CompletableFuture<Map<SourceKey, End>> read(SourceCluster source, Collection<SourceKey> keys) {
+        return read(source, keys, OffsetQuery.HIGH_WATERMARK);
     }
 
     /** As {@link #read}, for partitions of local topics. It omits those whose end offset is not known. */
@@ -46,37 +45,37 @@ public final class EndOffsets {
         if (keys.isEmpty()) {
             return CompletableFuture.completedFuture(Map.of());
         }
-        return Stages.<Map<SourceKey, End>>of(ends -> read(source, keys, ends::complete))
-                .thenApply(ends -> keys.stream()
-                        .filter(key -> ends.get(key).offset() >= 0)
-                        .collect(Collectors.toMap(
-                                key -> new PartitionName(key.topic(), key.partition()),
-                                key -> ends.get(key).offset())));
+        return read(source, keys).thenApply(ends -> keys.stream()
+                .filter(key -> ends.get(key).offset() >= 0)
+                .collect(Collectors.toMap(key -> new PartitionName(key.topic(), key.partition()), key -> ends.get(key)
+                        .offset())));
     }
 
     /** As {@link #read}, for the log start offsets. */
-    public static void readStarts(
-            SourceCluster source, Collection<SourceKey> keys, Consumer<Map<SourceKey, End>> done) {
-        read(source, keys, OffsetQuery.LOG_START, done);
+    public static CompletableFuture<Map<SourceKey, End>> readStarts(SourceCluster source, Collection<SourceKey> keys) {
+        return read(source, keys, OffsetQuery.LOG_START);
     }
 
     /** As {@link #read}, for any ListOffsets timestamp and as a read_committed consumer: the latest offset is the last stable offset. */
-    public static void readCommitted(
-            SourceCluster source, Collection<SourceKey> keys, long timestamp, Consumer<Map<SourceKey, End>> done) {
-        read(source, keys, OffsetQuery.committed(timestamp), done);
+    public static CompletableFuture<Map<SourceKey, End>> readCommitted(
+            SourceCluster source, Collection<SourceKey> keys, long timestamp) {
+        return read(source, keys, OffsetQuery.committed(timestamp));
     }
 
-    static void read(
-            SourceCluster source, Collection<SourceKey> keys, OffsetQuery query, Consumer<Map<SourceKey, End>> done) {
+    static CompletableFuture<Map<SourceKey, End>> read(
+            SourceCluster source, Collection<SourceKey> keys, OffsetQuery query) {
         Map<SourceKey, End> ends = new LinkedHashMap<>();
         keys.forEach(key -> ends.put(key, End.unknown("the topic was recreated on the source")));
         List<SourceKey> current = keys.stream().filter(source::same).toList();
-        source.toLeaders(
-                current.stream().map(SourceKey::topicPartition).toList(),
-                Job.collecting(LIMITS, batch -> batch.send(source.listOffsets(batch.keys(), query)), results -> {
+        Map<TopicPartition, Result<Long>> results = new HashMap<>();
+        return source.toLeaders(
+                        current.stream().map(SourceKey::topicPartition).toList(),
+                        new Job<>(
+                                LIMITS, batch -> batch.send(source.listOffsets(batch.keys(), query)), results::putAll))
+                .thenApply(read -> {
                     current.forEach(key -> ends.put(key, end(results.get(key.topicPartition()), query)));
-                    done.accept(ends);
-                }));
+                    return ends;
+                });
     }
 
     private static End end(Result<Long> result, OffsetQuery query) {

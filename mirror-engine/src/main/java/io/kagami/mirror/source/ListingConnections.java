@@ -1,6 +1,10 @@
 package io.kagami.mirror.source;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.ConnectionClosed;
 import io.kagami.protocol.client.Node;
@@ -11,7 +15,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /**
  * Gives each listing of ACLs, users, quotas or sizes a connection to itself. Kafka handles one request of a connection at a time, so on a
@@ -41,67 +48,53 @@ final class ListingConnections {
     }
 
     /** Uses a broker of the last metadata. */
-    <R> void sendToAny(Call<R> call, Consumer<R> ok, Consumer<Throwable> failed) {
+    <R> CompletableFuture<R> sendToAny(Call<R> call) {
         List<Integer> brokers =
                 new ArrayList<>(source.nodes().stream().map(Node::id).sorted().toList());
         if (brokers.isEmpty()) {
-            failed.accept(new ConnectionClosed("no source broker is known", null));
-            return;
+            return failedFuture(new ConnectionClosed("no source broker is known", null));
         }
         Collections.rotate(brokers, rotation);
-        send(brokers, call, ok, failed);
+        return send(brokers, call);
     }
 
     /** Uses one of the brokers. */
-    <R> void send(List<Integer> brokers, Call<R> call, Consumer<R> ok, Consumer<Throwable> failed) {
-        acquire(
-                brokers,
-                connection -> mirror.onLoop(
-                        call.sendTo(connection::send),
-                        result -> {
-                            release(connection);
-                            ok.accept(result);
-                        },
-                        failure -> {
-                            rotation++;
-                            release(connection);
-                            failed.accept(failure);
-                        }),
-                failed);
+    <R> CompletableFuture<R> send(List<Integer> brokers, Call<R> call) {
+        return acquire(brokers).thenCompose(connection -> mirror.flow()
+                .on(call.sendTo(connection::send))
+                .whenComplete((result, failure) -> {
+                    rotation += failure == null ? 0 : 1;
+                    release(connection);
+                }));
     }
 
-    private void acquire(List<Integer> brokers, Consumer<Connection> ok, Consumer<Throwable> failed) {
+    private CompletableFuture<Connection> acquire(List<Integer> brokers) {
         evict();
-        idle.stream()
+        Optional<Idle> found = idle.stream()
                 .filter(each -> brokers.contains(each.connection().node().id()))
-                .findFirst()
-                .ifPresentOrElse(
-                        found -> {
-                            idle.remove(found);
-                            ok.accept(found.connection());
-                        },
-                        () -> connect(brokers, ok, failed));
+                .findFirst();
+        found.ifPresent(idle::remove);
+        return found.map(each -> completedFuture(each.connection())).orElseGet(() -> connect(brokers));
     }
 
-    private void connect(List<Integer> brokers, Consumer<Connection> ok, Consumer<Throwable> failed) {
-        Consumer<Throwable> next =
-                brokers.size() == 1 ? failed : failure -> connect(brokers.subList(1, brokers.size()), ok, failed);
-        source.connect(
-                brokers.get(0),
-                connection -> mirror.onLoop(
-                        MetadataCalls.clusterId().sendTo(connection::send),
+    private CompletableFuture<Connection> connect(List<Integer> brokers) {
+        Function<Throwable, CompletionStage<Connection>> next =
+                failure -> brokers.size() == 1 ? failedFuture(failure) : connect(brokers.subList(1, brokers.size()));
+        return Stages.branch(
+                source.connect(brokers.get(0)),
+                connection -> Stages.branch(
+                        mirror.flow().on(MetadataCalls.clusterId().sendTo(connection::send)),
                         clusterId -> {
-                            if (source.trusted(clusterId)) {
-                                ok.accept(connection);
-                            } else {
+                            if (!source.trusted(clusterId)) {
                                 connection.close();
-                                failed.accept(new IllegalStateException(
-                                        source.wrongCluster().text()));
+                                throw new IllegalStateException(
+                                        source.wrongCluster().text());
                             }
+                            return completedFuture(connection);
                         },
                         failure -> {
                             connection.close();
-                            next.accept(failure);
+                            return next.apply(failure);
                         }),
                 next);
     }

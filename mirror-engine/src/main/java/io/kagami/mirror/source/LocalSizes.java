@@ -6,7 +6,7 @@ import io.kagami.protocol.client.admin.OffsetQuery;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -22,9 +22,9 @@ public final class LocalSizes {
 
     /**
      * @param bytes of one replica, by topic
-     * @param done gets their local parts; a topic whose offsets are unknown is only limited by size
+     * @return their local parts; a topic whose offsets are unknown is only limited by size
      */
-    public void read(Map<String, Long> bytes, long nowMs, Consumer<Map<String, Long>> done) {
+    public CompletableFuture<Map<String, Long>> read(Map<String, Long> bytes, long nowMs) {
         List<SourceKey> keys = bytes.keySet().stream()
                 .filter(topic -> tiering.localMs() >= 0)
                 .sorted()
@@ -32,24 +32,17 @@ public final class LocalSizes {
                         .mapToObj(partition -> new SourceKey(topic, source.topicId(topic), partition)))
                 .toList();
         OffsetQuery recent = OffsetQuery.committed(Math.max(0, nowMs - tiering.localMs()));
-        EndOffsets.readStarts(
-                source,
-                keys,
-                starts -> EndOffsets.read(
-                        source,
-                        keys,
-                        recent,
-                        firsts -> EndOffsets.read(source, keys, ends -> {
-                            Map<String, Long> local = new HashMap<>(bytes);
-                            keys.stream()
-                                    .collect(Collectors.groupingBy(SourceKey::topic))
-                                    .forEach((topic, partitions) -> local.put(
-                                            topic,
-                                            Math.round(
-                                                    bytes.get(topic) * recentShare(partitions, starts, firsts, ends))));
-                            local.replaceAll(this::limited);
-                            done.accept(local);
-                        })));
+        return EndOffsets.readStarts(source, keys).thenCompose(starts -> EndOffsets.read(source, keys, recent)
+                .thenCompose(firsts -> EndOffsets.read(source, keys).thenApply(ends -> {
+                    Map<String, Long> local = new HashMap<>(bytes);
+                    keys.stream()
+                            .collect(Collectors.groupingBy(SourceKey::topic))
+                            .forEach((topic, partitions) -> local.put(
+                                    topic,
+                                    Math.round(bytes.get(topic) * recentShare(partitions, starts, firsts, ends))));
+                    local.replaceAll(this::limited);
+                    return local;
+                })));
     }
 
     private static double recentShare(

@@ -4,6 +4,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.OffsetRules.EpochAnswer;
 import io.kagami.mirror.loop.Batcher;
+import io.kagami.mirror.loop.Pending;
 import io.kagami.protocol.client.UnsupportedApi;
 import io.kagami.protocol.client.admin.AdminDriver.Batch;
 import io.kagami.protocol.client.admin.AdminDriver.Job;
@@ -17,7 +18,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
@@ -31,14 +31,12 @@ public final class OffsetLookup {
     private static final Limits<TopicPartition> LIMITS = Limits.keys(500);
     private static final long INTERVAL_MS = 50;
 
+    private final MirrorContext mirror;
     private final SourceCluster source;
-    private final Batcher<Request> requested;
+    private final Batcher<Pending<Request, Response>> requested;
 
-    /**
-     * @param lastEpoch the epoch whose end offset is wanted, or -1 for the log start offset only
-     * @param then runs once on the loop
-     */
-    public record Request(String topic, int partition, int lastEpoch, Consumer<Response> then) {}
+    /** @param lastEpoch the epoch whose end offset is wanted, or -1 for the log start offset only */
+    private record Request(TopicPartition partition, int lastEpoch) {}
 
     /**
      * @param error null on success
@@ -65,31 +63,40 @@ public final class OffsetLookup {
     }
 
     OffsetLookup(MirrorContext mirror, SourceCluster source) {
+        this.mirror = mirror;
         this.source = source;
         this.requested = Batcher.paced(mirror.executor(), () -> INTERVAL_MS, this::flush);
     }
 
-    public void request(Request request) {
-        requested.add(request);
+    /** It never fails. */
+    public CompletableFuture<Response> logStart(String topic, int partition) {
+        return epochEnd(topic, partition, -1);
     }
 
-    private void flush(List<Request> queued) {
-        Map<TopicPartition, Request> lookups = new LinkedHashMap<>();
-        for (Request lookup : queued) {
-            if (lookups.putIfAbsent(new TopicPartition(lookup.topic(), lookup.partition()), lookup) != null) {
+    /** As {@link #logStart}, and with the end offset of the epoch unless that is -1. */
+    public CompletableFuture<Response> epochEnd(String topic, int partition, int epoch) {
+        return Pending.enqueue(new Request(new TopicPartition(topic, partition), epoch), requested::add);
+    }
+
+    private void flush(List<Pending<Request, Response>> queued) {
+        Map<TopicPartition, Pending<Request, Response>> lookups = new LinkedHashMap<>();
+        for (Pending<Request, Response> lookup : queued) {
+            if (lookups.putIfAbsent(lookup.request().partition(), lookup) != null) {
                 requested.add(lookup); // Kafka rejects a partition that one request names twice.
             }
         }
-        source.toLeaders(
-                lookups.keySet(),
-                new Job<>(
-                        LIMITS,
-                        batch -> lookUp(
-                                batch, partition -> lookups.get(partition).lastEpoch()),
-                        results -> results.forEach((partition, result) -> lookups.get(partition)
-                                .then()
-                                .accept(result.ok() ? result.value() : failed(result, "ListOffsets"))),
-                        () -> {}));
+        mirror.whenDone(
+                source.toLeaders(
+                        lookups.keySet(),
+                        new Job<>(
+                                LIMITS,
+                                batch -> lookUp(batch, partition -> lookups.get(partition)
+                                        .request()
+                                        .lastEpoch()),
+                                results -> results.forEach((partition, result) -> lookups.get(partition)
+                                        .result()
+                                        .complete(result.ok() ? result.value() : failed(result, "ListOffsets"))))),
+                done -> {});
     }
 
     private CompletableFuture<Map<TopicPartition, Result<Response>>> lookUp(

@@ -2,6 +2,8 @@ package io.kagami.mirror.source;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.client.admin.OffsetCalls;
 import io.kagami.protocol.client.admin.OffsetQuery;
@@ -13,7 +15,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
@@ -42,19 +45,22 @@ public final class ProbeQueue {
             int leaderEpoch,
             int bytes,
             int attempt,
-            Consumer<PartitionData> ok,
-            Consumer<String> failed) {
+            CompletableFuture<PartitionData> result) {
+        void fail(String reason) {
+            result.completeExceptionally(new Refused(Errors.NETWORK_EXCEPTION.code(), reason));
+        }
+
         boolean isLastAttempt() {
             return attempt + 1 == WAITS_MS.size();
         }
 
         void failEmpty() {
-            failed.accept("the source returns no records at offset " + offset
+            fail("the source returns no records at offset " + offset
                     + ", below its high watermark; if it uses tiered storage, check its remote store");
         }
 
         Read withLongerWait() {
-            return new Read(key, offset, leaderEpoch, bytes, attempt + 1, ok, failed);
+            return new Read(key, offset, leaderEpoch, bytes, attempt + 1, result);
         }
     }
 
@@ -64,21 +70,30 @@ public final class ProbeQueue {
     }
 
     /**
-     * Reads the batch at an offset. Exactly one of the consumers runs.
+     * Reads the batch at an offset, and continues with one of two steps. The response is released after the first has returned.
      *
      * @param bytes the expected size of the batch
-     * @param ok receives records, OFFSET_OUT_OF_RANGE, or no records if there are none between the offset and the high watermark; valid only during the call
+     * @param onData gets records, OFFSET_OUT_OF_RANGE, or no records if there are none between the offset and the high watermark
+     * @param onFailure gets the reason
      */
-    public void read(MirrorPartition id, long offset, int bytes, Consumer<PartitionData> ok, Consumer<String> failed) {
+    public <T> CompletableFuture<T> read(
+            MirrorPartition id,
+            long offset,
+            int bytes,
+            Function<PartitionData, CompletableFuture<T>> onData,
+            Function<String, CompletableFuture<T>> onFailure) {
         SourceCluster.Leader leader = source.leader(id.topic(), id.partition());
         if (leader.node() < 0) {
-            failed.accept("the partition has no leader on the source");
-            return;
+            return onFailure.apply("the partition has no leader on the source");
         }
+        CompletableFuture<PartitionData> data = new CompletableFuture<>();
+        CompletableFuture<T> result =
+                Stages.branch(data, onData::apply, failure -> onFailure.apply(Texts.reason(failure)));
         SourceKey key = new SourceKey(id.topic(), source.topicId(id.topic()), id.partition());
         Lane lane = lanes.computeIfAbsent(leader.node(), Lane::new);
-        lane.waiting.add(new Read(key, offset, source.fencingEpoch(leader.epoch()), bytes, 0, ok, failed));
+        lane.waiting.add(new Read(key, offset, source.fencingEpoch(leader.epoch()), bytes, 0, data));
         lane.pump();
+        return result;
     }
 
     /** Whether the fetchers of this broker must pause. They share its quota with throttled reads, and would use it up before each retry. */
@@ -120,10 +135,11 @@ public final class ProbeQueue {
             int timeoutMs =
                     Math.min(mirror.config().requestTimeoutMs(), mirror.config().fetchTimeoutMs());
             int waitMs = Math.min(WAITS_MS.get(read.attempt()), timeoutMs / 2);
-            source.send(
-                    node,
-                    FetchRequests.oneBatch(read.key(), read.offset(), read.leaderEpoch(), waitMs),
-                    source.fetchVersionMax(read.key()),
+            mirror.whenDone(
+                    source.send(
+                            node,
+                            FetchRequests.oneBatch(read.key(), read.offset(), read.leaderEpoch(), waitMs),
+                            source.fetchVersionMax(read.key())),
                     reply -> {
                         inFlightBytes -= read.bytes();
                         try (reply) {
@@ -134,7 +150,7 @@ public final class ProbeQueue {
                     },
                     failure -> {
                         inFlightBytes -= read.bytes();
-                        read.failed().accept(Texts.reason(failure));
+                        read.fail(Texts.reason(failure));
                         pump();
                     });
         }
@@ -144,8 +160,7 @@ public final class ProbeQueue {
                     .flatMap(topic -> topic.partitions().stream())
                     .findFirst();
             if (response.errorCode() != 0) {
-                read.failed()
-                        .accept("Fetch: " + Errors.forCode(response.errorCode()).name());
+                read.fail("Fetch: " + Errors.forCode(response.errorCode()).name());
             } else if (data.isPresent()) {
                 servedAtMs = mirror.executor().elapsedMs();
                 onPartition(read, data.get());
@@ -159,9 +174,9 @@ public final class ProbeQueue {
         private void onPartition(Read read, PartitionData data) {
             Errors error = Errors.forCode(data.errorCode());
             if (error != Errors.NONE && error != Errors.OFFSET_OUT_OF_RANGE) {
-                read.failed().accept("Fetch: " + error.name());
+                read.fail("Fetch: " + error.name());
             } else if (error != Errors.NONE || RecordSlices.of(data).hasRemaining()) {
-                read.ok().accept(data);
+                read.result().complete(data);
             } else if (data.preferredReadReplica() >= 0) {
                 source.onRedirect();
                 onEmpty(read);
@@ -170,7 +185,7 @@ public final class ProbeQueue {
             } else if (data.highWatermark() < 0 || read.offset() < data.highWatermark()) {
                 onEmpty(read);
             } else {
-                read.ok().accept(data);
+                read.result().complete(data);
             }
         }
 
@@ -186,18 +201,20 @@ public final class ProbeQueue {
         /** Compaction and a truncation can leave a log without batches below its end. An empty response proves that only for offsets on the leader's own disk. */
         private void checkForHole(Read read) {
             TopicPartition partition = read.key().topicPartition();
-            source.send(
-                    node,
-                    OffsetCalls.list(List.of(partition), OffsetQuery.LOCAL_LOG_START, same -> read.leaderEpoch()),
+            mirror.whenDone(
+                    source.send(
+                            node,
+                            OffsetCalls.list(
+                                    List.of(partition), OffsetQuery.LOCAL_LOG_START, same -> read.leaderEpoch())),
                     results -> {
                         Result<Long> localStart = results.get(partition);
                         if (localStart.ok() && localStart.value() <= read.offset()) {
-                            read.ok().accept(new PartitionData().setHighWatermark(read.offset() + 1));
+                            read.result().complete(new PartitionData().setHighWatermark(read.offset() + 1));
                         } else {
                             read.failEmpty();
                         }
                     },
-                    failure -> read.failed().accept(Texts.reason(failure)));
+                    failure -> read.fail(Texts.reason(failure)));
         }
 
         private void onThrottled(Read read, int throttleMs) {
@@ -211,9 +228,8 @@ public final class ProbeQueue {
             if (mirror.executor().elapsedMs() - servedAtMs < THROTTLED_MS_MAX) {
                 waiting.add(read);
             } else {
-                read.failed()
-                        .accept("a source quota has blocked a batch of " + read.bytes() + " bytes for "
-                                + THROTTLED_MS_MAX / 1000 + " s; raise the mirror's consumer_byte_rate on the source");
+                read.fail("a source quota has blocked a batch of " + read.bytes() + " bytes for "
+                        + THROTTLED_MS_MAX / 1000 + " s; raise the mirror's consumer_byte_rate on the source");
             }
         }
     }

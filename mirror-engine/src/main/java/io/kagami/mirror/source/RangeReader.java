@@ -1,8 +1,11 @@
 package io.kagami.mirror.source;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.client.Connection;
@@ -61,44 +64,43 @@ public final class RangeReader {
         }
     }
 
-    private record Read(SourceKey key, long offset, int bytes, boolean committed, CompletableFuture<Batches> result) {}
+    private record Read(SourceKey key, long offset, int bytes, boolean committed) {}
 
     public RangeReader(MirrorContext mirror, SourceCluster source) {
         this.mirror = mirror;
         this.source = source;
     }
 
-    public void read(SourceKey key, long offset, int bytes, CompletableFuture<Batches> result) {
-        read(new Read(key, offset, bytes, false, result));
+    public CompletableFuture<Batches> read(SourceKey key, long offset, int bytes) {
+        return read(new Read(key, offset, bytes, false));
     }
 
     /** As a {@code read_committed} consumer. */
-    public void readCommitted(SourceKey key, long offset, int bytes, CompletableFuture<Batches> result) {
-        read(new Read(key, offset, bytes, true, result));
+    public CompletableFuture<Batches> readCommitted(SourceKey key, long offset, int bytes) {
+        return read(new Read(key, offset, bytes, true));
     }
 
-    private void read(Read read) {
+    private CompletableFuture<Batches> read(Read read) {
         SourceKey key = read.key();
         int leader = source.leader(key.topic(), key.partition()).node();
         if (source.isWrongCluster()) {
-            fail(read, source.wrongCluster().text());
+            return fail(read, source.wrongCluster().text());
         } else if (!source.same(key)) {
-            fail(read, "the topic was recreated on the source");
+            return fail(read, "the topic was recreated on the source");
         } else if (leader < 0) {
-            fail(read, "the partition has no leader on the source");
-        } else {
-            Deque<Connection> connections = idle.computeIfAbsent(leader, node -> new ArrayDeque<>());
-            connections.removeIf(connection -> !connection.open());
-            if (connections.isEmpty()) {
-                source.connect(
-                        leader, connection -> send(connection, read), failure -> fail(read, Texts.reason(failure)));
-            } else {
-                send(connections.pop(), read);
-            }
+            return fail(read, "the partition has no leader on the source");
         }
+        Deque<Connection> connections = idle.computeIfAbsent(leader, node -> new ArrayDeque<>());
+        connections.removeIf(connection -> !connection.open());
+        return connections.isEmpty()
+                ? Stages.branch(
+                        source.connect(leader),
+                        connection -> send(connection, read),
+                        failure -> fail(read, Texts.reason(failure)))
+                : send(connections.pop(), read);
     }
 
-    private void send(Connection connection, Read read) {
+    private CompletableFuture<Batches> send(Connection connection, Read read) {
         String topic = read.key().topic();
         SourceKey key = new SourceKey(topic, source.topicId(topic), read.key().partition());
         int waitMs = Math.min(WAIT_MS, mirror.config().fetchTimeoutMs() / 2);
@@ -107,19 +109,19 @@ public final class RangeReader {
                                 key, read.offset(), source.fencingEpoch(topic, key.partition()), waitMs, read.bytes())
                         .setIsolationLevel((byte) (read.committed() ? 1 : 0)),
                 source.fetchVersionMax(key));
-        mirror.onLoop(
-                sent,
+        return Stages.branch(
+                mirror.flow().on(sent),
                 reply -> {
                     keep(connection);
-                    onResponse(read, reply);
+                    return onResponse(read, reply);
                 },
                 failure -> {
                     connection.close();
-                    fail(read, Texts.reason(failure));
+                    return fail(read, Texts.reason(failure));
                 });
     }
 
-    private void onResponse(Read read, Reply reply) {
+    private CompletableFuture<Batches> onResponse(Read read, Reply reply) {
         FetchResponseData response = (FetchResponseData) reply.body();
         PartitionData data = response.responses().stream()
                 .flatMap(topic -> topic.partitions().stream())
@@ -128,45 +130,35 @@ public final class RangeReader {
         Errors error =
                 Errors.forCode(data == null || response.errorCode() != 0 ? response.errorCode() : data.errorCode());
         if (error == Errors.NONE && data != null && RecordSlices.of(data).hasRemaining()) {
-            if (!read.result()
-                    .complete(new Batches(
-                            -1,
-                            data.highWatermark(),
-                            RecordSlices.of(data),
-                            0,
-                            data.abortedTransactions(),
-                            reply::close))) {
-                reply.close();
-            }
-            return;
+            return completedFuture(new Batches(
+                    -1, data.highWatermark(), RecordSlices.of(data), 0, data.abortedTransactions(), reply::close));
         }
         reply.close();
         if (error == Errors.OFFSET_OUT_OF_RANGE) {
-            findStart(read);
+            return findStart(read);
         } else if (error != Errors.NONE) {
-            fail(read, "Fetch: " + error.name());
+            return fail(read, "Fetch: " + error.name());
         } else if (data == null || response.throttleTimeMs() > 0) {
-            read.result().complete(Batches.none(-1, Math.max(1, response.throttleTimeMs())));
+            return completedFuture(Batches.none(-1, Math.max(1, response.throttleTimeMs())));
         } else if (data.preferredReadReplica() >= 0) {
             source.onRedirect();
-            fail(read, "the source named a preferred read replica");
+            return fail(read, "the source named a preferred read replica");
         } else if (data.highWatermark() <= read.offset()) {
-            fail(read, "the source's high watermark has fallen to " + data.highWatermark());
+            return fail(read, "the source's high watermark has fallen to " + data.highWatermark());
         } else if (read.committed() && data.lastStableOffset() <= read.offset()) {
-            fail(read, "a transaction is open at offset " + data.lastStableOffset());
-        } else {
-            probe(read);
+            return fail(read, "a transaction is open at offset " + data.lastStableOffset());
         }
+        return probe(read);
     }
 
     /** An empty response below the high watermark is a hole at the end of a compacted log, or a failure of tiered storage. The probe tells them apart. */
-    private void probe(Read read) {
+    private CompletableFuture<Batches> probe(Read read) {
         MirrorPartition id = new MirrorPartition(
                 mirror.name(),
                 read.key().topic(),
                 read.key().topicId(),
                 read.key().partition());
-        source.probes()
+        return source.probes()
                 .read(
                         id,
                         read.offset(),
@@ -174,41 +166,36 @@ public final class RangeReader {
                         data -> {
                             ByteBuffer batches = RecordSlices.of(data);
                             if (data.errorCode() != 0) {
-                                findStart(read);
+                                return findStart(read);
                             } else if (read.committed() && batches.hasRemaining()) {
-                                fail(read, "it returned no batch below its last stable offset");
-                            } else {
-                                ByteBuffer copy = ByteBuffer.allocate(batches.remaining())
-                                        .put(batches.duplicate())
-                                        .flip();
-                                read.result()
-                                        .complete(new Batches(-1, data.highWatermark(), copy, 0, List.of(), () -> {}));
+                                return fail(read, "it returned no batch below its last stable offset");
                             }
+                            ByteBuffer copy = ByteBuffer.allocate(batches.remaining())
+                                    .put(batches.duplicate())
+                                    .flip();
+                            return completedFuture(new Batches(-1, data.highWatermark(), copy, 0, List.of(), () -> {}));
                         },
                         reason -> fail(read, reason));
     }
 
-    private void findStart(Read read) {
-        source.offsets()
-                .request(new OffsetLookup.Request(read.key().topic(), read.key().partition(), -1, response -> {
-                    if (response.ok() && response.sourceStart() > read.offset()) {
-                        read.result().complete(Batches.none(response.sourceStart(), 0));
-                    } else {
-                        fail(
-                                read,
-                                response.ok()
-                                        ? "the source's log ends below offset " + read.offset()
-                                        : response.text());
+    private CompletableFuture<Batches> findStart(Read read) {
+        return source.offsets()
+                .logStart(read.key().topic(), read.key().partition())
+                .thenCompose(response -> {
+                    if (!response.ok()) {
+                        return fail(read, response.text());
                     }
-                }));
+                    return response.sourceStart() > read.offset()
+                            ? completedFuture(Batches.none(response.sourceStart(), 0))
+                            : fail(read, "the source's log ends below offset " + read.offset());
+                });
     }
 
     /** The metadata is refreshed first, so that a retry finds a new leader. */
-    private void fail(Read read, String reason) {
-        Runnable fail = () -> read.result()
-                .completeExceptionally(
-                        new Refused(Errors.NETWORK_EXCEPTION.code(), "the source cannot be read: " + reason));
-        source.metadata(List.of(read.key().topic()), metadata -> fail.run(), failure -> fail.run());
+    private CompletableFuture<Batches> fail(Read read, String reason) {
+        return source.metadata(List.of(read.key().topic())).handle((metadata, failure) -> {
+            throw new Refused(Errors.NETWORK_EXCEPTION.code(), "the source cannot be read: " + reason);
+        });
     }
 
     private void keep(Connection connection) {

@@ -10,7 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /**
@@ -30,7 +30,7 @@ public final class RemoteSizes {
         }
     }
 
-    public static void add(SourceCluster source, SourceConfigs configs, Sizes local, Consumer<Sizes> done) {
+    public static CompletableFuture<Sizes> add(SourceCluster source, SourceConfigs configs, Sizes local) {
         List<SourceKey> keys = local.bytes().keySet().stream()
                 .filter(topic ->
                         configs.last(topic).map(EffectiveConfigs::isTiered).orElse(true))
@@ -39,16 +39,10 @@ public final class RemoteSizes {
                         .mapToObj(partition -> new SourceKey(topic, source.topicId(topic), partition)))
                 .toList();
         // In this order, retention between the requests does not look like a remote tier.
-        EndOffsets.read(
-                source,
-                keys,
-                OffsetQuery.LOCAL_LOG_START,
-                localStarts -> EndOffsets.read(
-                        source,
-                        keys,
-                        OffsetQuery.LOG_START,
-                        starts -> EndOffsets.read(
-                                source, keys, ends -> done.accept(estimate(local, starts, localStarts, ends)))));
+        return EndOffsets.read(source, keys, OffsetQuery.LOCAL_LOG_START)
+                .thenCompose(localStarts -> EndOffsets.readStarts(source, keys)
+                        .thenCompose(starts -> EndOffsets.read(source, keys)
+                                .thenApply(ends -> estimate(local, starts, localStarts, ends))));
     }
 
     private static Sizes estimate(

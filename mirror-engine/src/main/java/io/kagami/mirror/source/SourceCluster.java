@@ -1,11 +1,15 @@
 package io.kagami.mirror.source;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.StreamsTopics;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.loop.Batcher;
 import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Pending;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.client.AnswerLost;
@@ -52,7 +56,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A mirror's source: its pinned cluster id, its partition leaders, and whether it is reachable. Used on the mirror's loop only. */
+/** A mirror's source: its pinned cluster id, its partition leaders, and whether it is reachable. Used on the mirror's loop only, where its futures complete too. */
 public final class SourceCluster {
     private static final Logger LOG = LoggerFactory.getLogger(SourceCluster.class);
     private static final long REGRESSION_MS = 30_000;
@@ -80,7 +84,7 @@ public final class SourceCluster {
     private final OffsetLookup offsets;
     private final SourceMirrors mirrors;
     private final SourceIdentity identity;
-    private final Batcher<Lookup> lookups;
+    private final Batcher<Pending<Collection<String>, ClusterMetadata>> lookups;
 
     private boolean reliableEpochs = true;
     private boolean redirects;
@@ -99,8 +103,6 @@ public final class SourceCluster {
     public record Leader(int node, int epoch) {
         static final Leader NONE = new Leader(-1, -1);
     }
-
-    private record Lookup(Collection<String> names, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {}
 
     private record Topic(Uuid id, Map<Integer, Leader> leaders) {}
 
@@ -167,38 +169,38 @@ public final class SourceCluster {
         old.close();
     }
 
-    /** Requests the named topics, or all for null. Exactly one consumer runs, on the loop; {@code ok} only after the cluster id is pinned and verified. */
-    public void metadata(Collection<String> names, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {
+    /** Requests the named topics, or all for null. It succeeds only after the cluster id is pinned and verified. */
+    public CompletableFuture<ClusterMetadata> metadata(Collection<String> names) {
         ClusterClient used = client;
-        Consumer<ClusterMetadata> accepted = names == null ? all -> onListing(all, ok) : ok;
-        mirror.onLoop(used.metadata(names), metadata -> accept(metadata, accepted, failed), failure -> {
-            if (used != client) {
-                metadata(names, ok, failed);
-                return;
-            }
-            if (pinned == null && failure instanceof ClusterUnreachable all && all.reachesOwnCluster()) {
-                refuseItself(failed);
-                return;
-            }
-            if (!(failure instanceof UnusableListing)) {
-                unreachable(failure);
-            }
-            failed.accept(ofSource(failure));
-        });
+        return Stages.branch(
+                mirror.flow().on(used.metadata(names)), metadata -> accept(metadata, names == null), failure -> {
+                    if (used != client) {
+                        return metadata(names);
+                    }
+                    if (pinned == null && failure instanceof ClusterUnreachable all && all.reachesOwnCluster()) {
+                        throw refuseItself();
+                    }
+                    if (!(failure instanceof UnusableListing)) {
+                        unreachable(failure);
+                    }
+                    return failedFuture(ofSource(failure));
+                });
     }
 
     /** As {@link #metadata} for named topics, in a request that other callers share. The response can therefore have more topics. */
-    public void sharedMetadata(Collection<String> names, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {
-        lookups.add(new Lookup(names, ok, failed));
+    public CompletableFuture<ClusterMetadata> sharedMetadata(Collection<String> names) {
+        return Pending.enqueue(names, lookups::add);
     }
 
-    private void lookUp(List<Lookup> batch) {
+    /** As {@link #sharedMetadata}, for a caller that continues with the last metadata after a failure. */
+    public CompletableFuture<Void> refresh(String topic) {
+        return sharedMetadata(List.of(topic)).handle((metadata, reportedByState) -> null);
+    }
+
+    private void lookUp(List<Pending<Collection<String>, ClusterMetadata>> batch) {
         Set<String> names = new TreeSet<>();
-        batch.forEach(lookup -> names.addAll(lookup.names()));
-        metadata(
-                names,
-                metadata -> batch.forEach(lookup -> lookup.ok().accept(metadata)),
-                failure -> batch.forEach(lookup -> lookup.failed().accept(failure)));
+        Pending.requests(batch).forEach(names::addAll);
+        Pending.serve(batch, metadata(names), (metadata, requested) -> metadata);
     }
 
     /** An operator who gets the failure from a command would otherwise take it for the destination's. */
@@ -210,45 +212,33 @@ public final class SourceCluster {
      * Lists all topics, then requests the expected ones that are absent by name. A listing omits topics that the principal may not describe, and only a
      * request by name tells those from deleted ones.
      */
-    public void allTopics(Collection<String> expected, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {
-        metadata(
-                null,
-                listed -> {
-                    List<String> absent = expected.stream()
-                            .filter(name -> !listed.topics().containsKey(name))
-                            .distinct()
-                            .toList();
-                    if (absent.isEmpty()) {
-                        ok.accept(listed);
-                        return;
-                    }
-                    metadata(
-                            absent,
-                            named -> {
-                                Map<String, ClusterMetadata.Topic> all = new TreeMap<>(named.topics());
-                                all.putAll(listed.topics());
-                                ok.accept(new ClusterMetadata(
-                                        listed.clusterId(),
-                                        listed.controllerId(),
-                                        listed.nodes(),
-                                        all,
-                                        listed.reliableEpochs()));
-                            },
-                            failed);
-                },
-                failed);
+    public CompletableFuture<ClusterMetadata> allTopics(Collection<String> expected) {
+        return metadata(null).thenCompose(listed -> {
+            List<String> absent = expected.stream()
+                    .filter(name -> !listed.topics().containsKey(name))
+                    .distinct()
+                    .toList();
+            return absent.isEmpty()
+                    ? completedFuture(listed)
+                    : metadata(absent).thenApply(named -> {
+                        Map<String, ClusterMetadata.Topic> all = new TreeMap<>(named.topics());
+                        all.putAll(listed.topics());
+                        return new ClusterMetadata(
+                                listed.clusterId(),
+                                listed.controllerId(),
+                                listed.nodes(),
+                                all,
+                                listed.reliableEpochs());
+                    });
+        });
     }
 
     /** Requests the topics that the words of a command can mean. All topics are listed only if a word is a pattern. */
-    public void topicsFor(List<String> words, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {
+    public CompletableFuture<ClusterMetadata> topicsFor(List<String> words) {
         List<String> names = words.stream()
                 .filter(word -> TopicSelector.plainName(word) && !word.equals(TopicSelector.ALL))
                 .toList();
-        if (names.size() == words.size()) {
-            metadata(names, ok, failed);
-        } else {
-            allTopics(names, ok, failed);
-        }
+        return names.size() == words.size() ? metadata(names) : allTopics(names);
     }
 
     /** The topics of a response that exist and are not internal. */
@@ -269,48 +259,40 @@ public final class SourceCluster {
     }
 
     /** Records whether a connection to the broker could be made. */
-    private <T> void onBroker(int node, CompletionStage<T> stage, Consumer<T> ok, Consumer<Throwable> failed) {
+    private <T> CompletableFuture<T> onBroker(int node, CompletionStage<T> stage) {
         ClusterClient used = client;
-        mirror.onLoop(
-                stage,
-                value -> {
-                    faults.connected(node);
-                    ok.accept(value);
-                },
-                failure -> {
-                    if (used == client && failure instanceof ConnectionClosed && !(failure instanceof AnswerLost)) {
-                        faults.connectFailed(
-                                node, Texts.reason(failure), mirror.executor().elapsedMs());
-                    }
-                    failed.accept(failure);
-                });
+        return mirror.flow().on(stage).whenComplete((value, failure) -> {
+            if (failure == null) {
+                faults.connected(node);
+            } else if (used == client && failure instanceof ConnectionClosed && !(failure instanceof AnswerLost)) {
+                faults.connectFailed(
+                        node, Texts.reason(failure), mirror.executor().elapsedMs());
+            }
+        });
     }
 
-    private void accept(ClusterMetadata metadata, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {
+    /** @param listing whether the response has all topics */
+    private CompletableFuture<ClusterMetadata> accept(ClusterMetadata metadata, boolean listing) {
         String id = metadata.clusterId();
         if (id != null && id.equals(mirror.cluster().clusterId())) {
-            refuseItself(failed);
-            return;
+            throw refuseItself();
         }
         reachable();
         if (id != null && pinned == null) {
             // The id must be durable before the response is used.
-            mirror.onLoop(
-                    mirror.cluster().pinSource(mirror.name(), id),
-                    done -> {
+            return mirror.flow()
+                    .on(mirror.cluster().pinSource(mirror.name(), id))
+                    .thenCompose(done -> {
                         pinned = id;
                         LOG.atInfo()
                                 .addKeyValue("mirror", mirror.name())
                                 .addKeyValue("sourceClusterId", id)
                                 .log("Pinned the source cluster");
-                        accept(metadata, ok, failed);
-                    },
-                    failed);
-            return;
+                        return accept(metadata, listing);
+                    });
         }
         if (!trusted(id)) {
-            failed.accept(new IllegalStateException(wrongCluster().text()));
-            return;
+            throw new IllegalStateException(wrongCluster().text());
         }
         reliableEpochs = metadata.reliableEpochs();
         metadata.topics().values().forEach(this::learn);
@@ -318,7 +300,10 @@ public final class SourceCluster {
             // After a handover, the mirror must know the topic that the push has created.
             metadata.topics().values().forEach(owner::learn);
         }
-        ok.accept(metadata);
+        if (listing) {
+            onListing(metadata);
+        }
+        return completedFuture(metadata);
     }
 
     /** The changelog topics in the last listing of all topics; empty if there has been no listing. */
@@ -326,11 +311,11 @@ public final class SourceCluster {
         return Optional.ofNullable(listedChangelogs);
     }
 
-    private void onListing(ClusterMetadata all, Consumer<ClusterMetadata> ok) {
+    private void onListing(ClusterMetadata all) {
         listedChangelogs = all.topics().keySet().stream()
                 .filter(StreamsTopics::isChangelog)
                 .toList();
-        ok.accept(all);
+
         topics.keySet().stream()
                 .filter(name -> !all.topics().containsKey(name))
                 .toList()
@@ -392,10 +377,10 @@ public final class SourceCluster {
     }
 
     /** Repeats the cluster id check after it has failed. */
-    public void recheckClusterId(Runnable gone, Consumer<Throwable> failed) {
+    public CompletableFuture<Void> recheckClusterId() {
         asTarget().wrongClusterId = null;
         wrongClusterId = null;
-        metadata(List.of(), metadata -> gone.run(), failed);
+        return metadata(List.of()).thenApply(metadata -> null);
     }
 
     public boolean isWrongCluster() {
@@ -472,7 +457,7 @@ public final class SourceCluster {
 
     public SourceShares shares() {
         if (shares == null) {
-            shares = new SourceShares(mirror, new TargetClient(new Flow(mirror.executor()), this));
+            shares = new SourceShares(mirror, new TargetClient(mirror.flow(), this));
         }
         return shares;
     }
@@ -570,8 +555,8 @@ public final class SourceCluster {
     }
 
     /** Sends the job to the leaders of the last metadata. */
-    <V> void toLeaders(Collection<TopicPartition> partitions, Job<TopicPartition, V> job) {
-        driver.toLeaders(
+    <V> CompletableFuture<?> toLeaders(Collection<TopicPartition> partitions, Job<TopicPartition, V> job) {
+        return driver.toLeaders(
                 partitions,
                 partition -> leader(partition.topic(), partition.partition()).node(),
                 job);
@@ -585,14 +570,12 @@ public final class SourceCluster {
     private final class LoopBrokers implements AdminDriver.Brokers {
         @Override
         public Endpoint broker(int id) {
-            return (request, versionMax) ->
-                    Stages.of(reply -> send(id, request, versionMax, reply::complete, reply::completeExceptionally));
+            return (request, versionMax) -> send(id, request, versionMax);
         }
 
         @Override
         public Endpoint anyBroker() {
-            return (request, versionMax) -> Stages.of(reply -> onAnyBroker(
-                    Endpoint.anyOf(client).send(request, versionMax), reply::complete, reply::completeExceptionally));
+            return (request, versionMax) -> onAnyBroker(Endpoint.anyOf(client).send(request, versionMax));
         }
 
         @Override
@@ -606,32 +589,31 @@ public final class SourceCluster {
     }
 
     CompletableFuture<Node> coordinator(byte keyType, String key) {
-        return Stages.of(
-                node -> mirror.onLoop(client.coordinator(keyType, key), node::complete, node::completeExceptionally));
+        return mirror.flow().on(client.coordinator(keyType, key));
     }
 
-    <R> void send(int node, Call<R> call, Consumer<R> ok, Consumer<Throwable> failed) {
-        onBroker(node, call.sendTo(Endpoint.of(client, node)), ok, failed);
+    <R> CompletableFuture<R> send(int node, Call<R> call) {
+        return onBroker(node, call.sendTo(Endpoint.of(client, node)));
     }
 
-    void send(int node, ApiMessage request, int versionMax, Consumer<Reply> ok, Consumer<Throwable> failed) {
-        onBroker(node, client.send(node, request, versionMax), ok, failed);
+    CompletableFuture<Reply> send(int node, ApiMessage request, int versionMax) {
+        return onBroker(node, client.send(node, request, versionMax));
     }
 
-    <R> void sendToAny(Call<R> call, Consumer<R> ok, Consumer<Throwable> failed) {
-        onAnyBroker(call.sendTo(Endpoint.anyOf(client)), ok, failed);
+    <R> CompletableFuture<R> sendToAny(Call<R> call) {
+        return onAnyBroker(call.sendTo(Endpoint.anyOf(client)));
     }
 
-    void sendToAny(ApiMessage request, Consumer<Reply> ok, Consumer<Throwable> failed) {
-        onAnyBroker(client.sendToAny(request), ok, failed);
+    CompletableFuture<Reply> sendToAny(ApiMessage request) {
+        return onAnyBroker(client.sendToAny(request));
     }
 
-    private <T> void onAnyBroker(CompletionStage<T> stage, Consumer<T> ok, Consumer<Throwable> failed) {
-        mirror.onLoop(stage, ok, failure -> failed.accept(ofSource(failure)));
+    private <T> CompletableFuture<T> onAnyBroker(CompletionStage<T> stage) {
+        return mirror.flow().on(stage).exceptionallyCompose(failure -> failedFuture(ofSource(failure)));
     }
 
-    public void connect(int node, Consumer<Connection> ok, Consumer<Throwable> failed) {
-        onBroker(node, client.connect(node), ok, failed);
+    public CompletableFuture<Connection> connect(int node) {
+        return onBroker(node, client.connect(node));
     }
 
     /** Brokers that the last metadata named. */
@@ -665,12 +647,12 @@ public final class SourceCluster {
         unreachableWhy = why;
     }
 
-    private void refuseItself(Consumer<Throwable> failed) {
+    private Refused refuseItself() {
         if (!itself) {
             LOG.atError().addKeyValue("mirror", mirror.name()).log(itself().text());
         }
         itself = true;
-        failed.accept(new Refused(Errors.INVALID_REQUEST.code(), itself().text()));
+        return new Refused(Errors.INVALID_REQUEST.code(), itself().text());
     }
 
     private Notice itself() {
@@ -721,5 +703,9 @@ public final class SourceCluster {
     public void close() {
         target.ifPresent(SourceCluster::close);
         client.close();
+    }
+
+    Flow flow() {
+        return mirror.flow();
     }
 }

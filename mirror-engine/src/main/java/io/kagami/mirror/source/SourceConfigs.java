@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -88,12 +88,12 @@ public final class SourceConfigs {
                         !topics.contains(each.getKey()) && each.getValue().atMs() < oldestMs);
     }
 
-    /** {@code done} runs once, also when the source refuses. */
-    public void read(List<String> topics, Consumer<Found> done) {
+    /** It never fails. */
+    public CompletableFuture<Found> read(List<String> topics) {
         Found found = new Found(new TreeMap<>(), new ArrayList<>());
         Set<Problem> failures = new LinkedHashSet<>();
         Map<String, LastRead> changed = new TreeMap<>();
-        source.driver()
+        return source.driver()
                 .toAnyBroker(
                         topics,
                         new Job<>(
@@ -105,16 +105,16 @@ public final class SourceConfigs {
                                     } else {
                                         failures.add(unreadable(result.isOmitted() ? topic : null, result.reason()));
                                     }
-                                }),
-                                () -> {
-                                    found.problems().addAll(failures);
-                                    confirm(changed, found, done);
-                                }));
+                                })))
+                .thenCompose(read -> {
+                    found.problems().addAll(failures);
+                    return confirm(changed, found);
+                });
     }
 
     /** Changed configs may be those of a recreated topic. */
-    private void confirm(Map<String, LastRead> changed, Found found, Consumer<Found> done) {
-        source.identity().confirm(changed.keySet(), doubts -> {
+    private CompletableFuture<Found> confirm(Map<String, LastRead> changed, Found found) {
+        return source.identity().confirm(changed.keySet()).thenApply(doubts -> {
             doubts.forEach((topic, doubt) -> {
                 changed.remove(topic);
                 found.configs().remove(topic);
@@ -124,7 +124,7 @@ public final class SourceConfigs {
             });
             changed.forEach((topic, read) ->
                     results.merge(topic, read, (other, same) -> other.atMs() > read.atMs() ? other : read));
-            done.accept(found);
+            return found;
         });
     }
 

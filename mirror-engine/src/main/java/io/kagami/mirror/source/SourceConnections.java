@@ -1,6 +1,5 @@
 package io.kagami.mirror.source;
 
-import io.kagami.mirror.loop.Stages;
 import io.kagami.protocol.client.Connection;
 import java.util.HashMap;
 import java.util.List;
@@ -23,13 +22,9 @@ public final class SourceConnections {
         if (known != null && known.open()) {
             return CompletableFuture.completedFuture(known);
         }
-        return Stages.of(result -> source.metadata(
-                List.of(),
-                checked -> source.connect(
-                        broker,
-                        connection -> result.complete(register(broker, connection)),
-                        result::completeExceptionally),
-                result::completeExceptionally));
+        return source.metadata(List.of())
+                .thenCompose(checked -> source.connect(broker))
+                .thenApply(connection -> register(broker, connection));
     }
 
     private Connection register(int broker, Connection connection) {

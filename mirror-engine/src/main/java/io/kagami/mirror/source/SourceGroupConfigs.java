@@ -1,7 +1,6 @@
 package io.kagami.mirror.source;
 
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.protocol.client.admin.AdminDriver.Job;
 import io.kagami.protocol.client.admin.ConfigCalls;
 import io.kagami.protocol.client.admin.ConfigEntry;
@@ -46,14 +45,15 @@ public final class SourceGroupConfigs {
     public static CompletableFuture<Found> read(
             SourceCluster source, Flow flow, List<String> groups, Set<String> keys) {
         SourceGroupConfigs read = new SourceGroupConfigs(keys);
-        return flow.on(Stages.<Found>of(done -> source.driver()
-                .toAnyBroker(
-                        groups,
-                        new Job<>(
-                                LIMITS,
-                                batch -> batch.send(ConfigCalls.describe(ConfigCalls.GROUP, batch.keys(), read.keys)),
-                                results -> results.forEach(read::onResult),
-                                () -> done.complete(read.found)))));
+        return flow.on(source.driver()
+                        .toAnyBroker(
+                                groups,
+                                new Job<>(
+                                        LIMITS,
+                                        batch -> batch.send(
+                                                ConfigCalls.describe(ConfigCalls.GROUP, batch.keys(), read.keys)),
+                                        results -> results.forEach(read::onResult))))
+                .thenApply(done -> read.found);
     }
 
     private void onResult(String group, Result<List<ConfigEntry>> result) {

@@ -1,15 +1,18 @@
 package io.kagami.mirror.source;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.loop.MirrorExecutor;
-import io.kagami.mirror.loop.Windows;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.LongNames;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Node;
+import io.kagami.protocol.client.admin.Batches;
 import io.kagami.protocol.client.admin.Call;
 import io.kagami.protocol.client.admin.GroupCalls;
 import io.kagami.protocol.client.admin.GroupOffsetCalls;
@@ -26,7 +29,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
@@ -90,9 +94,12 @@ public final class SourceGroups {
         }
     }
 
+    /** @param complete whether {@link Reader#onProblem} was never called */
+    public record Listing(Map<String, Unsupported> unsupported, boolean complete) {}
+
     public interface Reader {
-        /** Some groups at a time; {@code next} continues the read. */
-        void onGroups(Map<String, Offsets> groups, long requestedAtMs, Runnable next);
+        /** Gets some groups at a time. The read continues when the stage has completed. */
+        CompletionStage<Void> onGroups(Map<String, Offsets> groups, long requestedAtMs);
 
         /** Whether to read a selected group that the source listed. */
         boolean admits(String group);
@@ -100,13 +107,10 @@ public final class SourceGroups {
         void onDenied(String group);
 
         void onProblem(String text);
-
-        /** @param complete whether {@link #onProblem} was never called */
-        void onEnd(Map<String, Unsupported> unsupported, boolean complete);
     }
 
     private final SourceCluster source;
-    private final MirrorExecutor executor;
+    private final Flow flow;
     private final Query query;
     private final Reader reader;
     private final Map<Integer, Connection> connections = new TreeMap<>();
@@ -122,30 +126,33 @@ public final class SourceGroups {
     /** Null if the read has its own connections. */
     private SourceConnections kept;
 
-    public SourceGroups(SourceCluster source, MirrorExecutor executor, Query query, Reader reader) {
+    public SourceGroups(SourceCluster source, Flow flow, Query query, Reader reader) {
         this.source = source;
-        this.executor = executor;
+        this.flow = flow;
         this.query = query;
         this.reader = reader;
     }
 
-    public void read() {
-        Runnable rest = query.stable() ? () -> readListed(this::readMissing) : this::readMissing;
-        connectAll(() -> readListed(rest));
+    /** It never fails. */
+    public CompletableFuture<Listing> read() {
+        return connectAll()
+                .thenCompose(connected -> readListed())
+                .thenCompose(first -> query.stable() ? readListed() : completedFuture(null))
+                .thenCompose(listed -> readMissing());
     }
 
     /** Reads only the known groups. */
-    public void readKnown() {
-        readKnown(null);
+    public CompletableFuture<Listing> readKnown() {
+        return readKnown(null);
     }
 
     /** @param over connections that stay open; null to use new ones */
-    public void readKnown(SourceConnections over) {
+    public CompletableFuture<Listing> readKnown(SourceConnections over) {
         kept = over;
-        connectAll(this::readMissing);
+        return connectAll().thenCompose(connected -> readMissing());
     }
 
-    private void connectAll(Runnable then) {
+    private CompletableFuture<List<Void>> connectAll() {
         expected.addAll(query.known());
         List<Node> nodes = query.selected().isEmpty()
                 ? List.of()
@@ -155,7 +162,7 @@ public final class SourceGroups {
         if (nodes.isEmpty() && !query.selected().isEmpty()) {
             problem("no source broker is known yet");
         }
-        Windows.run(nodes, REQUESTS_IN_FLIGHT, this::connect, then);
+        return flow.each(nodes, REQUESTS_IN_FLIGHT, node -> connect(node.id()));
     }
 
     private void problem(String text) {
@@ -163,48 +170,29 @@ public final class SourceGroups {
         reader.onProblem(text);
     }
 
-    private void connect(Node node, Runnable next) {
-        Consumer<Connection> connected = connection -> {
-            connections.put(node.id(), connection);
-            next.run();
-        };
-        Consumer<Throwable> failed = failure -> {
-            notListed(node.id(), Texts.reason(failure));
-            next.run();
-        };
-        if (kept == null) {
-            source.connect(node.id(), connected, failed);
-        } else {
-            executor.onComplete(kept.to(node.id()), connected, failed);
-        }
+    private CompletableFuture<Void> connect(int node) {
+        return Stages.accept(
+                kept == null ? source.connect(node) : kept.to(node),
+                connection -> connections.put(node, connection),
+                failure -> notListed(node, Texts.reason(failure)));
     }
 
     private void notListed(int node, String reason) {
         problem("source broker " + node + " did not list its groups: " + reason);
     }
 
-    private void readListed(Runnable done) {
-        List<Integer> nodes = List.copyOf(connections.keySet());
-        Windows.run(
-                nodes,
-                REQUESTS_IN_FLIGHT,
-                this::list,
-                () -> Windows.run(
-                        nodes, 1, (node, next) -> fetch(connections.get(node), listed.get(node), next), done));
+    private CompletableFuture<List<Void>> readListed() {
+        return flow.each(connections.keySet(), REQUESTS_IN_FLIGHT, this::list)
+                .thenCompose(all ->
+                        flow.each(connections.keySet(), 1, node -> fetch(connections.get(node), listed.get(node))));
     }
 
-    private void list(int node, Runnable next) {
+    private CompletableFuture<Void> list(int node) {
         listed.put(node, new TreeSet<>());
-        executor.onComplete(
-                GroupCalls.list().sendTo(connections.get(node)::send),
-                listing -> {
-                    onListed(node, listing);
-                    next.run();
-                },
-                failure -> {
-                    notListed(node, Texts.reason(failure));
-                    next.run();
-                });
+        return Stages.accept(
+                flow.on(GroupCalls.list().sendTo(connections.get(node)::send)),
+                listing -> onListed(node, listing),
+                failure -> notListed(node, Texts.reason(failure)));
     }
 
     private void onListed(int node, GroupCalls.Listing listing) {
@@ -232,11 +220,11 @@ public final class SourceGroups {
         }
     }
 
-    private void readMissing() {
+    private CompletableFuture<Listing> readMissing() {
         Set<String> missing = new TreeSet<>(query.literal());
         missing.addAll(unresolved(expected));
-        Windows.run(
-                List.copyOf(connections.values()), 1, (connection, next) -> fetch(connection, missing, next), () -> {
+        return flow.each(connections.values(), 1, connection -> fetch(connection, missing))
+                .thenApply(all -> {
                     if (kept == null) {
                         connections.values().forEach(Connection::close);
                     }
@@ -245,7 +233,7 @@ public final class SourceGroups {
                         problem("no coordinator on the source returned the offsets of group "
                                 + Texts.named(left, Printable::of));
                     }
-                    reader.onEnd(unsupported, complete);
+                    return new Listing(unsupported, complete);
                 });
     }
 
@@ -256,23 +244,20 @@ public final class SourceGroups {
                 .toList();
     }
 
-    private void fetch(Connection connection, Collection<String> groups, Runnable done) {
+    private CompletableFuture<Void> fetch(Connection connection, Collection<String> groups) {
         source.onGroupCoordinator(connection);
         int version = connection.version(ApiKeys.OFFSET_FETCH.id).orElse(0);
         int perRequest = groupsPerRequest(version);
-        Windows.run(
-                Windows.split(unresolved(groups), GROUPS_IN_FLIGHT),
-                1,
-                (window, next) -> {
+        return flow.each(Batches.split(unresolved(groups), GROUPS_IN_FLIGHT), 1, window -> {
                     Map<String, Offsets> found = new HashMap<>();
-                    long requestedAtMs = executor.elapsedMs();
-                    Windows.run(
-                            Windows.split(window, perRequest),
-                            REQUESTS_IN_FLIGHT,
-                            (some, received) -> send(connection, some, version, found, received),
-                            () -> reader.onGroups(found, requestedAtMs, next));
-                },
-                done);
+                    long requestedAtMs = flow.loop().elapsedMs();
+                    return flow.each(
+                                    Batches.split(window, perRequest),
+                                    REQUESTS_IN_FLIGHT,
+                                    some -> send(connection, some, version, found))
+                            .thenCompose(received -> reader.onGroups(found, requestedAtMs));
+                })
+                .thenApply(windows -> null);
     }
 
     private int groupsPerRequest(int version) {
@@ -299,16 +284,10 @@ public final class SourceGroups {
                 && (long) expected.size() * query.partitions().size() <= NAMED_ROWS_MAX;
     }
 
-    private void send(
-            Connection connection, List<String> groups, int version, Map<String, Offsets> found, Runnable next) {
-        Consumer<Throwable> failed = failure -> {
-            problem("source broker " + connection.node().id() + " did not return group offsets: "
-                    + Texts.reason(failure));
-            next.run();
-        };
-        executor.onComplete(
-                call(groups, version).sendTo(connection::send),
-                results -> {
+    private CompletableFuture<Void> send(
+            Connection connection, List<String> groups, int version, Map<String, Offsets> found) {
+        return flow.on(call(groups, version).sendTo(connection::send))
+                .thenCompose(results -> {
                     List<String> shares = new ArrayList<>();
                     results.forEach((group, result) -> {
                         if (mayBeShareGroup(connection, group, result)) {
@@ -317,19 +296,17 @@ public final class SourceGroups {
                             onResult(group, result, this::offsets, found);
                         }
                     });
-                    if (shares.isEmpty()) {
-                        next.run();
-                        return;
-                    }
-                    executor.onComplete(
-                            source.shares().read(connection::send, shares, query.partitions()::contains),
-                            read -> {
-                                read.forEach((group, result) -> onResult(group, result, this::ofShareGroup, found));
-                                next.run();
-                            },
-                            failed);
-                },
-                failed);
+                    return shares.isEmpty()
+                            ? completedFuture(null)
+                            : flow.on(source.shares().read(connection::send, shares, query.partitions()::contains))
+                                    .thenAccept(read -> read.forEach(
+                                            (group, result) -> onResult(group, result, this::ofShareGroup, found)));
+                })
+                .exceptionally(failure -> {
+                    problem("source broker " + connection.node().id() + " did not return group offsets: "
+                            + Texts.reason(failure));
+                    return null;
+                });
     }
 
     /** OffsetFetch shows a share group as one without offsets. */

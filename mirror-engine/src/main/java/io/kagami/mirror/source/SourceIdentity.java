@@ -1,9 +1,12 @@
 package io.kagami.mirror.source;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.LogMatch;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.protocol.client.ClusterMetadata;
 import java.util.ArrayList;
@@ -11,8 +14,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -28,7 +31,7 @@ public final class SourceIdentity {
 
     private final MirrorContext mirror;
     private final SourceCluster source;
-    private BiConsumer<List<String>, Consumer<Map<String, LogMatch>>> logs;
+    private Function<List<String>, CompletableFuture<Map<String, LogMatch>>> logs;
 
     /** @param gone false if the identity is merely unknown */
     public record Doubt(boolean gone, String reason) {}
@@ -39,29 +42,28 @@ public final class SourceIdentity {
     }
 
     /** Sets how topics without an ID are compared. It must precede {@link #confirm}. */
-    public void compareLogsWith(BiConsumer<List<String>, Consumer<Map<String, LogMatch>>> comparison) {
+    public void compareLogsWith(Function<List<String>, CompletableFuture<Map<String, LogMatch>>> comparison) {
         logs = comparison;
     }
 
-    /** {@code then} runs once, possibly within this call, with the mirrored topics that are not confirmed. */
-    public void confirm(Collection<String> names, Consumer<Map<String, Doubt>> then) {
+    /** Completes with the mirrored topics that are not confirmed, and never fails. */
+    public CompletableFuture<Map<String, Doubt>> confirm(Collection<String> names) {
         List<LocalTopic> topics = names.stream()
                 .flatMap(name -> mirror.cluster().topic(name).stream())
                 .filter(topic -> topic.role().isMirroredBy(mirror.name()))
                 .toList();
         if (topics.isEmpty()) {
-            then.accept(Map.of());
-            return;
+            return completedFuture(Map.of());
         }
-        source.metadata(
-                topics.stream().map(LocalTopic::name).toList(),
-                metadata -> judge(topics, metadata, then),
-                failure -> then.accept(topics.stream()
+        return Stages.branch(
+                source.metadata(topics.stream().map(LocalTopic::name).toList()),
+                metadata -> judge(topics, metadata),
+                failure -> completedFuture(topics.stream()
                         .collect(
                                 Collectors.toMap(LocalTopic::name, topic -> new Doubt(false, Texts.reason(failure))))));
     }
 
-    private void judge(List<LocalTopic> topics, ClusterMetadata metadata, Consumer<Map<String, Doubt>> then) {
+    private CompletableFuture<Map<String, Doubt>> judge(List<LocalTopic> topics, ClusterMetadata metadata) {
         Map<String, Doubt> doubts = new TreeMap<>();
         List<String> withoutId = new ArrayList<>();
         for (LocalTopic topic : topics) {
@@ -84,10 +86,9 @@ public final class SourceIdentity {
             }
         }
         if (withoutId.isEmpty() || !mirror.cluster().supports(Feature.LAST_COPY)) {
-            then.accept(doubts);
-            return;
+            return completedFuture(doubts);
         }
-        logs.accept(withoutId, matches -> {
+        return logs.apply(withoutId).thenApply(matches -> {
             matches.forEach((topic, match) -> {
                 if (match == LogMatch.UNKNOWN) {
                     doubts.put(topic, new Doubt(false, "the topic has no ID, and its logs could not be compared"));
@@ -95,7 +96,7 @@ public final class SourceIdentity {
                     doubts.put(topic, RECREATED);
                 }
             });
-            then.accept(doubts);
+            return doubts;
         });
     }
 }

@@ -67,7 +67,7 @@ public final class SourceLogs {
     public SourceLogs(MirrorContext mirror, SourceCluster source) {
         this.source = source;
         this.connections = new SourceConnections(source);
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
     }
 
     private int leader(PartitionName at) {

@@ -2,7 +2,6 @@ package io.kagami.mirror.source;
 
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.AdminDriver.Batch;
 import io.kagami.protocol.client.admin.AdminDriver.Job;
@@ -97,7 +96,7 @@ public final class SourceMembers {
 
     /** Verifies the cluster id and refreshes the list of brokers. */
     private CompletableFuture<ClusterMetadata> metadata() {
-        return Stages.of(result -> source.metadata(List.of(), result::complete, result::completeExceptionally));
+        return source.metadata(List.of());
     }
 
     /**
@@ -156,10 +155,12 @@ public final class SourceMembers {
     /** {@code found} gets each group once, as its coordinator responds, so that one slow broker delays only its own groups. */
     public void of(Collection<String> groups, Consumer<Map<String, Members>> found) {
         if (!groups.isEmpty()) {
-            source.metadata(
-                    List.of(),
-                    verified -> locateAndDescribe(groups, some -> flow.loop().post(() -> found.accept(some))),
-                    failure -> found.accept(unknown(groups, failure)));
+            flow.loop()
+                    .whenDone(
+                            metadata(),
+                            verified -> locateAndDescribe(
+                                    groups, some -> flow.loop().post(() -> found.accept(some))),
+                            failure -> found.accept(unknown(groups, failure)));
         }
     }
 
@@ -168,17 +169,14 @@ public final class SourceMembers {
         return groups.stream().collect(Collectors.toMap(group -> group, group -> members));
     }
 
-    private CompletableFuture<Void> locateAndDescribe(Collection<String> groups, Consumer<Map<String, Members>> found) {
+    private CompletableFuture<?> locateAndDescribe(Collection<String> groups, Consumer<Map<String, Members>> found) {
         Consumer<Map<String, Result<GroupDescription>>> onResults = results -> {
             Map<String, Members> some = new TreeMap<>();
             results.forEach((group, result) -> some.put(group, Members.of(result)));
             found.accept(some);
         };
-        return Stages.of(done -> source.driver()
-                .toCoordinators(
-                        groups,
-                        coordinators::remove,
-                        new Job<>(LIMITS, this::describe, onResults, () -> done.complete(null))));
+        return source.driver()
+                .toCoordinators(groups, coordinators::remove, new Job<>(LIMITS, this::describe, onResults));
     }
 
     /** A coordinator is remembered only for as long as it serves the group. */

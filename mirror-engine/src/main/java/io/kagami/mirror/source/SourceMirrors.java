@@ -1,5 +1,8 @@
 package io.kagami.mirror.source;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Cuts;
@@ -9,6 +12,9 @@ import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.LoopRules;
 import io.kagami.mirror.core.LoopRules.View;
 import io.kagami.mirror.loop.Batcher;
+import io.kagami.mirror.loop.Pending;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
@@ -25,7 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -44,14 +50,12 @@ public final class SourceMirrors {
 
     private final MirrorContext mirror;
     private final SourceCluster source;
-    private final Batcher<Pending> requested;
+    private final Batcher<Pending<Set<Uuid>, Response>> requested;
     /** By topic, from the last response. */
     private Map<String, View> views = Map.of();
 
     /** False while the source is known not to support mirrors. */
     private boolean supported = true;
-
-    private record Pending(Set<Uuid> topicIds, Consumer<Response> then) {}
 
     private record Key(Uuid topicId, int partition) {}
 
@@ -87,14 +91,14 @@ public final class SourceMirrors {
         this.requested = Batcher.paced(mirror.executor(), () -> views.size() / TOPICS_PER_INTERVAL_MS, this::flush);
     }
 
-    /** {@code then} runs once, in a later task, when {@link #loop} already reflects the response. */
-    public void positions(List<Uuid> topicIds, Consumer<Response> then) {
-        requested.add(new Pending(Set.copyOf(topicIds), then));
+    /** Completes in a later task, when {@link #loop} already reflects the response. It never fails. */
+    public CompletableFuture<Response> positions(List<Uuid> topicIds) {
+        return Pending.enqueue(Set.copyOf(topicIds), requested::add);
     }
 
     /** As {@link #positions}, without positions. */
-    public void paths(Consumer<Response> then) {
-        positions(List.of(), then);
+    public CompletableFuture<Response> paths() {
+        return positions(List.of());
     }
 
     /** The mirror loop that this topic would close, according to the last response. */
@@ -102,41 +106,28 @@ public final class SourceMirrors {
         return LoopRules.judge(topic, mirror.cluster().clusterId(), source.pinned(), views.get(topic));
     }
 
-    /** As {@link #paths}, but {@code then} runs at once if the source does not support mirrors. A failure leaves the last response in effect. */
-    public void refresh(Runnable then) {
-        if (supported) {
-            paths(response -> then.run());
-        } else {
-            then.run();
-        }
+    /** As {@link #paths}, but complete at once if the source does not support mirrors. A failure leaves the last response in effect. */
+    public CompletableFuture<?> refresh() {
+        return supported ? paths() : completedFuture(null);
     }
 
-    /** Describes the source's mirrors with their partitions. {@code then} runs at once if it does not support mirrors. */
-    public void describe(Consumer<List<MirrorDescription>> then, Consumer<String> failed) {
+    /** Describes the source's mirrors with their partitions. */
+    public CompletableFuture<List<MirrorDescription>> describe() {
         if (!supported) {
-            then.accept(List.of());
-            return;
+            return completedFuture(List.of());
         }
-        source.sendToAny(
-                PrivateMessages.request(
-                        PrivateApi.DESCRIBE_CLUSTER_MIRRORS, new DescribeClusterMirrorsRequest(List.of())),
+        return Stages.branch(
+                source.sendToAny(PrivateMessages.request(
+                        PrivateApi.DESCRIBE_CLUSTER_MIRRORS, new DescribeClusterMirrorsRequest(List.of()))),
                 reply -> {
                     DescribeClusterMirrorsResponse body = body(reply);
                     Response response = read(body);
                     remember(response);
-                    if (response.ok()) {
-                        then.accept(body.mirrors());
-                    } else {
-                        failed.accept(response.failure());
-                    }
+                    return response.ok()
+                            ? completedFuture(body.mirrors())
+                            : failedFuture(new Refused(Errors.NETWORK_EXCEPTION.code(), response.failure()));
                 },
-                failure -> {
-                    if (failure instanceof UnsupportedApi) {
-                        then.accept(List.of());
-                    } else {
-                        failed.accept(Texts.reason(failure));
-                    }
-                });
+                failure -> failure instanceof UnsupportedApi ? completedFuture(List.of()) : failedFuture(failure));
     }
 
     /** Whether the topic is a mirror topic on the source, according to the last response. */
@@ -167,26 +158,26 @@ public final class SourceMirrors {
         return from == null ? List.of() : LoopRules.path(mirror.cluster().clusterId(), from, views.get(topic));
     }
 
-    private void flush(List<Pending> all) {
-        List<Pending> some = new ArrayList<>();
+    private void flush(List<Pending<Set<Uuid>, Response>> all) {
+        List<Pending<Set<Uuid>, Response>> some = new ArrayList<>();
         Set<Uuid> ids = new HashSet<>();
-        for (Pending one : all) {
-            if (!some.isEmpty() && ids.size() + one.topicIds().size() > TOPICS_PER_REQUEST) {
+        for (Pending<Set<Uuid>, Response> one : all) {
+            if (!some.isEmpty() && ids.size() + one.request().size() > TOPICS_PER_REQUEST) {
                 send(List.copyOf(some), List.copyOf(ids), 1);
                 some.clear();
                 ids.clear();
             }
             some.add(one);
-            ids.addAll(one.topicIds());
+            ids.addAll(one.request());
         }
         send(List.copyOf(some), List.copyOf(ids), 1);
     }
 
-    private void send(List<Pending> some, List<Uuid> ids, int attempt) {
+    private void send(List<Pending<Set<Uuid>, Response>> some, List<Uuid> ids, int attempt) {
         DescribeClusterMirrorsRequest request = new DescribeClusterMirrorsRequest(
                 List.of(), false, ids.isEmpty() ? null : mirror.cluster().clusterId(), ids);
-        source.sendToAny(
-                PrivateMessages.request(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, request),
+        mirror.whenDone(
+                source.sendToAny(PrivateMessages.request(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, request)),
                 reply -> respond(some, read(body(reply))),
                 failure -> {
                     if (failure instanceof UnsupportedApi) {
@@ -202,9 +193,9 @@ public final class SourceMirrors {
                 });
     }
 
-    private void respond(List<Pending> some, Response response) {
+    private void respond(List<Pending<Set<Uuid>, Response>> some, Response response) {
         remember(response);
-        some.forEach(one -> one.then().accept(response));
+        some.forEach(one -> one.result().complete(response));
     }
 
     private void remember(Response response) {

@@ -1,5 +1,7 @@
 package io.kagami.mirror.source;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.TopicSelector;
@@ -13,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -27,7 +30,7 @@ public final class SourceOffsets implements SourceGroups.Reader {
     }
 
     private final Receiver receiver;
-    private final CompletableFuture<Set<String>> result = new CompletableFuture<>();
+
     private final Set<String> denied = new TreeSet<>();
     private String problem;
     private long entries;
@@ -44,8 +47,7 @@ public final class SourceOffsets implements SourceGroups.Reader {
             Set<PartitionName> partitions,
             Receiver receiver) {
         SourceOffsets reader = new SourceOffsets(receiver);
-        reader.of(mirror, source, named, partitions).read();
-        return reader.result;
+        return reader.of(mirror, source, named, partitions).read().thenApply(listing -> reader.result());
     }
 
     public static CompletableFuture<Set<String>> readNamed(
@@ -55,8 +57,7 @@ public final class SourceOffsets implements SourceGroups.Reader {
             Set<PartitionName> partitions,
             Receiver receiver) {
         SourceOffsets reader = new SourceOffsets(receiver);
-        reader.of(mirror, source, groups, partitions).readKnown();
-        return reader.result;
+        return reader.of(mirror, source, groups, partitions).readKnown().thenApply(listing -> reader.result());
     }
 
     private SourceGroups of(
@@ -64,11 +65,11 @@ public final class SourceOffsets implements SourceGroups.Reader {
         TopicSelector selected = mirror.config().syncs().groups();
         Set<String> known = named.stream().filter(selected::matches).collect(Collectors.toSet());
         return new SourceGroups(
-                source, mirror.executor(), new SourceGroups.Query(selected, known, List.of(), partitions, true), this);
+                source, mirror.flow(), new SourceGroups.Query(selected, known, List.of(), partitions, true), this);
     }
 
     @Override
-    public void onGroups(Map<String, SourceGroups.Offsets> groups, long requestedAtMs, Runnable next) {
+    public CompletionStage<Void> onGroups(Map<String, SourceGroups.Offsets> groups, long requestedAtMs) {
         groups.forEach((group, offsets) -> {
             offsets.errors().values().stream()
                     .filter(error -> error != Errors.UNSTABLE_OFFSET_COMMIT)
@@ -79,7 +80,7 @@ public final class SourceOffsets implements SourceGroups.Reader {
                 receiver.accept(group, offsets.committed(), offsets.errors().keySet());
             }
         });
-        next.run();
+        return completedFuture(null);
     }
 
     /** A group ID counts as one entry for each 256 characters. */
@@ -99,14 +100,12 @@ public final class SourceOffsets implements SourceGroups.Reader {
         problem = text;
     }
 
-    @Override
-    public void onEnd(Map<String, SourceGroups.Unsupported> unsupported, boolean complete) {
+    private Set<String> result() {
         if (entries > ENTRIES_MAX) {
-            result.completeExceptionally(new Halt(StatusCode.CUT_TOO_LARGE.of()));
+            throw new Halt(StatusCode.CUT_TOO_LARGE.of());
         } else if (problem != null) {
-            result.completeExceptionally(new Refused(Errors.COORDINATOR_NOT_AVAILABLE.code(), problem));
-        } else {
-            result.complete(denied);
+            throw new Refused(Errors.COORDINATOR_NOT_AVAILABLE.code(), problem);
         }
+        return denied;
     }
 }

@@ -35,7 +35,7 @@ public final class SourceProbe {
             CompletableFuture<Boolean> result = new CompletableFuture<>();
             open = result;
             loop.after(TIMEOUT_MS, () -> result.complete(false));
-            source.sharedMetadata(List.of(), metadata -> end(true), failure -> end(false));
+            loop.whenDone(source.sharedMetadata(List.of()), metadata -> end(true), failure -> end(false));
         }
         return connected ? open : CompletableFuture.completedFuture(false);
     }

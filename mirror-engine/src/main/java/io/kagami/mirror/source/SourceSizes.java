@@ -1,7 +1,7 @@
 package io.kagami.mirror.source;
 
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.loop.Windows;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.LogCalls;
@@ -13,7 +13,6 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -36,61 +35,42 @@ public final class SourceSizes {
         this.source = source;
     }
 
-    public static void read(
-            SourceCluster source,
-            List<Integer> brokers,
-            Collection<ClusterMetadata.Topic> topics,
-            Consumer<Sizes> done) {
-        new SourceSizes(source).read(brokers, topics, done);
+    /** It never fails. */
+    public static CompletableFuture<Sizes> read(
+            SourceCluster source, Collection<Integer> brokers, Collection<ClusterMetadata.Topic> topics) {
+        return new SourceSizes(source).read(brokers, topics);
     }
 
-    private void read(List<Integer> brokers, Collection<ClusterMetadata.Topic> topics, Consumer<Sizes> done) {
-        Windows.run(
-                topics.isEmpty() ? List.of() : brokers,
-                BROKERS_AT_ONCE,
-                (broker, next) -> request(broker, topics, next),
-                () -> done.accept(sum(topics)));
+    private CompletableFuture<Sizes> read(Collection<Integer> brokers, Collection<ClusterMetadata.Topic> topics) {
+        return source.flow()
+                .each(topics.isEmpty() ? List.of() : brokers, BROKERS_AT_ONCE, broker -> request(broker, topics))
+                .thenApply(all -> sum(topics));
     }
 
     /** The largest replica of each partition. Fails if a partition was not reported. */
     public static CompletableFuture<Map<TopicPartition, Long>> ofPartitions(SourceCluster source, String topic) {
         SourceSizes sizes = new SourceSizes(source);
-        CompletableFuture<Map<TopicPartition, Long>> result = new CompletableFuture<>();
-        source.metadata(
-                List.of(topic),
-                metadata -> sizes.read(
-                        List.copyOf(metadata.nodes().keySet()),
-                        metadata.topics().values(),
-                        sum -> {
-                            if (sum.problem() == null) {
-                                result.complete(sizes.largestReplicas);
-                            } else {
-                                result.completeExceptionally(new Refused(
-                                        Errors.REPLICA_NOT_AVAILABLE.code(),
-                                        "the topic's size is not known: " + sum.problem()));
-                            }
-                        }),
-                result::completeExceptionally);
-        return result;
+        return source.metadata(List.of(topic))
+                .thenCompose(metadata ->
+                        sizes.read(metadata.nodes().keySet(), metadata.topics().values()))
+                .thenApply(sum -> {
+                    if (sum.problem() != null) {
+                        throw new Refused(
+                                Errors.REPLICA_NOT_AVAILABLE.code(), "the topic's size is not known: " + sum.problem());
+                    }
+                    return sizes.largestReplicas;
+                });
     }
 
-    private void request(int broker, Collection<ClusterMetadata.Topic> topics, Runnable next) {
+    private CompletableFuture<Void> request(int broker, Collection<ClusterMetadata.Topic> topics) {
         List<TopicPartition> partitions = topics.stream()
                 .flatMap(topic ->
                         topic.partitions().stream().map(info -> new TopicPartition(topic.name(), info.partition())))
                 .toList();
-        source.listings()
-                .send(
-                        List.of(broker),
-                        LogCalls.directories(partitions),
-                        result -> {
-                            onResult(result);
-                            next.run();
-                        },
-                        failure -> {
-                            problem = Texts.reason(failure);
-                            next.run();
-                        });
+        return Stages.accept(
+                source.listings().send(List.of(broker), LogCalls.directories(partitions)),
+                this::onResult,
+                failure -> problem = Texts.reason(failure));
     }
 
     private void onResult(Result<List<LogCalls.Directory>> result) {

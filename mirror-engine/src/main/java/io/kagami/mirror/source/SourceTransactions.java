@@ -1,6 +1,5 @@
 package io.kagami.mirror.source;
 
-import io.kagami.mirror.loop.Stages;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.UnsupportedApi;
 import io.kagami.protocol.client.admin.AdminDriver.Job;
@@ -29,19 +28,17 @@ public final class SourceTransactions {
     /** Needs Kafka 3.0, and DESCRIBE on the transactional ID. */
     public static CompletableFuture<Result<TransactionState>> describe(SourceCluster source, String transactionalId) {
         return source.coordinator(TRANSACTION_KEY, transactionalId)
-                .thenCompose(node -> Stages.<Result<TransactionState>>of(done -> source.send(
-                        node.id(), LogCalls.transaction(transactionalId), done::complete, done::completeExceptionally)))
+                .thenCompose(node -> source.send(node.id(), LogCalls.transaction(transactionalId)))
                 .exceptionally(Result::failed);
     }
 
     /** Needs Kafka 2.8, and READ on the topics. The leaders are those of the last metadata. */
-    public static void producers(
+    public static CompletableFuture<?> producers(
             SourceCluster source,
             Collection<TopicPartition> partitions,
-            Consumer<Map<TopicPartition, Result<List<ProducerState>>>> onResults,
-            Runnable done) {
-        source.toLeaders(
-                partitions, new Job<>(LIMITS, batch -> batch.send(LogCalls.producers(batch.keys())), onResults, done));
+            Consumer<Map<TopicPartition, Result<List<ProducerState>>>> onResults) {
+        return source.toLeaders(
+                partitions, new Job<>(LIMITS, batch -> batch.send(LogCalls.producers(batch.keys())), onResults));
     }
 
     /** Whether the source is too old for the request. */

@@ -3,7 +3,6 @@ package io.kagami.mirror.source;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
@@ -30,8 +29,7 @@ import org.apache.kafka.common.protocol.Errors;
 public record TargetClient(Flow flow, SourceCluster cluster) {
     /** Also verifies the cluster id, and refreshes the topic's leaders. */
     public CompletableFuture<ClusterMetadata> metadata(String topic) {
-        return flow.on(Stages.of(
-                result -> cluster.sharedMetadata(List.of(topic), result::complete, result::completeExceptionally)));
+        return flow.on(cluster.sharedMetadata(List.of(topic)));
     }
 
     public <R> CompletableFuture<R> send(int node, Call<R> call) {

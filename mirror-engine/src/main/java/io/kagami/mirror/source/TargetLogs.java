@@ -2,6 +2,7 @@ package io.kagami.mirror.source;
 
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.loop.Batcher;
+import io.kagami.mirror.loop.Pending;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.status.TargetLog;
@@ -32,16 +33,14 @@ public final class TargetLogs {
     private static final Limits<TopicPartition> LIMITS = Limits.keys(500);
     private static final int TIMEOUT_MS = 15_000;
 
-    private record Lookup<T>(PartitionName at, CompletableFuture<T> result) {}
-
     /** Sends the requests for some partitions of one leader. The function throws the error of a partition. */
     private interface Round<T> {
         CompletableFuture<Function<TopicPartition, T>> send(Batch<TopicPartition> batch);
     }
 
     private final TargetClient client;
-    private final Batcher<Lookup<TargetLog>> logs;
-    private final Batcher<Lookup<Long>> watermarks;
+    private final Batcher<Pending<PartitionName, TargetLog>> logs;
+    private final Batcher<Pending<PartitionName, Long>> watermarks;
 
     public TargetLogs(TargetClient client) {
         this.client = client;
@@ -51,11 +50,11 @@ public final class TargetLogs {
 
     /** From the leader in the last metadata. */
     public CompletableFuture<TargetLog> read(PartitionName partition) {
-        return Stages.of(result -> logs.add(new Lookup<>(partition, result)));
+        return Pending.enqueue(partition, logs::add);
     }
 
     public CompletableFuture<Long> highWatermark(PartitionName partition) {
-        return Stages.of(result -> watermarks.add(new Lookup<>(partition, result)));
+        return Pending.enqueue(partition, watermarks::add);
     }
 
     /** On the caller's connection, so that the broker serves it after the requests before it. The function throws the error of a partition. */
@@ -67,14 +66,14 @@ public final class TargetLogs {
                 .thenApply(results -> offsets(results).compose(TargetLogs::topicPartition));
     }
 
-    private <T> Batcher<Lookup<T>> queue(Round<T> round) {
+    private <T> Batcher<Pending<PartitionName, T>> queue(Round<T> round) {
         return Batcher.paced(client.flow().loop(), () -> INTERVAL_MS, lookups -> send(round, lookups));
     }
 
-    private <T> void send(Round<T> round, List<Lookup<T>> lookups) {
-        Map<TopicPartition, List<Lookup<T>>> waiting = lookups.stream()
+    private <T> void send(Round<T> round, List<Pending<PartitionName, T>> lookups) {
+        Map<TopicPartition, List<Pending<PartitionName, T>>> waiting = lookups.stream()
                 .collect(Collectors.groupingBy(
-                        each -> topicPartition(each.at()), LinkedHashMap::new, Collectors.toList()));
+                        each -> topicPartition(each.request()), LinkedHashMap::new, Collectors.toList()));
         AdminDriver.Exchange<TopicPartition, Function<TopicPartition, T>> exchange =
                 batch -> round.send(batch).thenApply(values -> batch.keys().stream()
                         .collect(Collectors.toMap(key -> key, key -> Result.of(values))));
@@ -89,8 +88,7 @@ public final class TargetLogs {
                                             .thenApply(read -> TargetClient.value(ApiKeys.LIST_OFFSETS, read)
                                                     .apply(partition));
                                     waiting.get(partition).forEach(each -> Stages.forward(value, each.result()));
-                                }),
-                                () -> {}));
+                                })));
     }
 
     /** The log end is read last. If it equals the high watermark, nothing was appended between the requests. */

@@ -1,7 +1,6 @@
 package io.kagami.mirror.source;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.ClusterMetadata;
@@ -36,7 +35,6 @@ public record TopicListing(ClusterMetadata metadata, Extent extent) {
     }
 
     private static CompletableFuture<TopicListing> request(SourceCluster source, Set<String> names, Extent extent) {
-        return Stages.of(result -> source.metadata(
-                names, metadata -> result.complete(new TopicListing(metadata, extent)), result::completeExceptionally));
+        return source.metadata(names).thenApply(metadata -> new TopicListing(metadata, extent));
     }
 }

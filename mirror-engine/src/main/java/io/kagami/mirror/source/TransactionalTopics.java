@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.DescribeProducersResponseData.ProducerState;
 
@@ -21,10 +21,11 @@ public final class TransactionalTopics {
 
     private TransactionalTopics() {}
 
-    public static void read(
-            SourceCluster source, Collection<TopicPartition> partitions, Consumer<TransactionalTopics> done) {
+    public static CompletableFuture<TransactionalTopics> read(
+            SourceCluster source, Collection<TopicPartition> partitions) {
         TransactionalTopics found = new TransactionalTopics();
-        SourceTransactions.producers(source, partitions, found::onResults, () -> done.accept(found));
+        return SourceTransactions.producers(source, partitions, found::onResults)
+                .thenApply(read -> found);
     }
 
     private void onResults(Map<TopicPartition, Result<List<ProducerState>>> results) {

@@ -2,8 +2,8 @@ package io.kagami.mirror.status;
 
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.HeldRecords;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 
 /** Tells partition leaders whether records that the source has deleted are deleted on the destination too. Called on the mirror's loop. */
 public interface RetentionCheck {
@@ -24,11 +24,11 @@ public interface RetentionCheck {
     long sourceCopyStart(String topic, int partition);
 
     /**
-     * Call this after the deletion was observed. {@code then} runs once, possibly within this call.
+     * Call this after the deletion was observed.
      *
      * @param wanted once false, no request is sent and the verdict is UNKNOWN
      */
-    void check(String topic, BooleanSupplier wanted, Consumer<Verdict> then);
+    CompletableFuture<Verdict> check(String topic, BooleanSupplier wanted);
 
     /** The shorter {@code delete.retention.ms} of the two clusters. They differ while a change is held. */
     long tombstoneRetentionMs(String topic);
@@ -36,6 +36,6 @@ public interface RetentionCheck {
     /** @param configs the current ones if the source denies reading its own */
     record Restored(DestinationConfigs configs, HeldRecords kept) {}
 
-    /** Reads the source's configs, and finds how a restore leaves the topic. */
-    void afterRestore(String topic, Consumer<Restored> then, Consumer<String> failed);
+    /** Reads the source's configs, and finds how a restore leaves the topic. Fails if they cannot be read. */
+    CompletableFuture<Restored> afterRestore(String topic);
 }

@@ -1,10 +1,12 @@
 package io.kagami.mirror.sync;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.loop.Windows;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalGroups.Standing;
@@ -31,7 +33,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -72,45 +74,39 @@ public final class FailoverChanges {
     }
 
     /** The result has an entry for each topic. */
-    public void groups(Collection<String> topics, Consumer<Map<String, Groups>> then, Consumer<Throwable> failed) {
+    public CompletableFuture<Map<String, Groups>> groups(Collection<String> topics) {
         Map<String, Groups> byTopic = new TreeMap<>();
         topics.forEach(topic -> byTopic.put(topic, new Groups(new TreeSet<>(), new TreeSet<>(), new TreeSet<>())));
-        readSelected(
-                topics,
-                standings -> {
-                    standings.forEach((group, standing) -> {
-                        standing.subscribed()
-                                .forEach(topic -> byTopic.get(topic).active().add(group));
-                        standing.offsets().forEach((at, committed) -> {
-                            long there = sourceOffset(group, at);
-                            if (there < 0) {
-                                byTopic.get(at.topic()).destinationOnly().add(group);
-                            } else if (there != committed.offset()
-                                    || committed.shareState().isLocalProgress()) {
-                                byTopic.get(at.topic()).moved().add(group);
-                            }
-                        });
-                    });
-                    then.accept(byTopic);
-                },
-                failed);
+        return readSelected(topics).thenApply(standings -> {
+            standings.forEach((group, standing) -> {
+                standing.subscribed()
+                        .forEach(topic -> byTopic.get(topic).active().add(group));
+                standing.offsets().forEach((at, committed) -> {
+                    long there = sourceOffset(group, at);
+                    if (there < 0) {
+                        byTopic.get(at.topic()).destinationOnly().add(group);
+                    } else if (there != committed.offset()
+                            || committed.shareState().isLocalProgress()) {
+                        byTopic.get(at.topic()).moved().add(group);
+                    }
+                });
+            });
+            return byTopic;
+        });
     }
 
-    private void readSelected(
-            Collection<String> topics, Consumer<Map<String, Standing>> then, Consumer<Throwable> failed) {
+    private CompletableFuture<Map<String, Standing>> readSelected(Collection<String> topics) {
         if (topics.isEmpty()) {
-            then.accept(Map.of());
-            return;
+            return completedFuture(Map.of());
         }
-        mirror.onLoop(
-                mirror.groups().standings(new TreeSet<>(topics)),
-                all -> {
+        return mirror.flow()
+                .on(mirror.groups().standings(new TreeSet<>(topics)))
+                .thenApply(all -> {
                     Map<String, Standing> selected = new TreeMap<>(all);
                     selected.keySet()
                             .removeIf(group -> !mirror.config().syncs().groups().matches(group));
-                    then.accept(selected);
-                },
-                failed);
+                    return selected;
+                });
     }
 
     /** As last read, or -1. */
@@ -160,58 +156,57 @@ public final class FailoverChanges {
     }
 
     /**
-     * Gives topics that are being restored the source's group offsets and its configs, except held ones, durably.
-     *
-     * @param done gets a reason for each topic that needs another attempt
+     * Gives topics that are being restored the source's group offsets and its configs, except held ones, durably. Completes with a reason for each topic that needs
+     * another attempt.
      */
-    public void undo(List<String> topics, Consumer<Map<String, String>> done) {
+    public CompletableFuture<Map<String, String>> undo(List<String> topics) {
         Map<String, String> problems = new TreeMap<>();
         configs.restore(topics);
-        configs.timer().now(() -> {
-            // A mirror may run without the right to read configs. The result of the restore names that.
-            topics.stream()
-                    .filter(topic -> !configs.sourceConfigs().isDenied(topic))
-                    .forEach(topic -> configs.problems(List.of(topic))
-                            .forEach(problem -> problems.put(topic, problem.toString())));
-            groupRounds.now(() -> {
-                topics.forEach(topic ->
-                        groups.problems().of(List.of(topic)).forEach(notice -> problems.put(topic, notice.text())));
-                List<String> inSync = topics.stream()
-                        .filter(topic -> !problems.containsKey(topic))
-                        .toList();
-                Consumer<Throwable> failed = failure -> {
-                    inSync.forEach(topic -> problems.put(topic, Texts.reason(failure)));
-                    done.accept(problems);
-                };
-                Runnable flush = () -> mirror.onLoop(mirror.groups().flush(), flushed -> done.accept(problems), failed);
-                readSelected(inSync, standings -> deleteDestinationOnly(inSync, standings, problems, flush), failed);
-            });
-        });
+        return configs.timer()
+                .now()
+                .thenCompose(done -> {
+                    // A mirror may run without the right to read configs. The result of the restore names that.
+                    topics.stream()
+                            .filter(topic -> !configs.sourceConfigs().isDenied(topic))
+                            .forEach(topic -> configs.problems(List.of(topic))
+                                    .forEach(problem -> problems.put(topic, problem.toString())));
+                    return groupRounds.now();
+                })
+                .thenCompose(done -> {
+                    topics.forEach(topic ->
+                            groups.problems().of(List.of(topic)).forEach(notice -> problems.put(topic, notice.text())));
+                    List<String> inSync = topics.stream()
+                            .filter(topic -> !problems.containsKey(topic))
+                            .toList();
+                    return readSelected(inSync)
+                            .thenCompose(standings -> deleteDestinationOnly(inSync, standings, problems))
+                            .thenCompose(
+                                    deleted -> mirror.flow().on(mirror.groups().flush()))
+                            .handle((flushed, failure) -> {
+                                if (failure != null) {
+                                    inSync.forEach(topic -> problems.put(topic, Texts.reason(failure)));
+                                }
+                                return problems;
+                            });
+                });
     }
 
     /** After a real failover, such an offset would make its group skip records. */
-    private void deleteDestinationOnly(
-            List<String> topics, Map<String, Standing> standings, Map<String, String> problems, Runnable done) {
-        leaders.statuses(topics, statuses -> {
+    private CompletableFuture<List<Void>> deleteDestinationOnly(
+            List<String> topics, Map<String, Standing> standings, Map<String, String> problems) {
+        return leaders.statuses(topics).thenCompose(statuses -> {
             Map<PartitionName, PartitionStatus> partitions = statuses.byPartition();
-            Windows.run(
-                    List.copyOf(standings.keySet()),
-                    DELETES_IN_FLIGHT,
-                    (group, next) -> {
-                        Standing standing = standings.get(group);
-                        Map<PartitionName, Change> deletions = new HashMap<>();
-                        standing.offsets().forEach((at, committed) -> {
-                            if (sourceOffset(group, at) < 0
-                                    && !standing.subscribed().contains(at.topic())) {
-                                deletions.put(
-                                        at,
-                                        new Change(
-                                                committed.offset(), null, false, mirroringEpoch(partitions.get(at))));
-                            }
-                        });
-                        delete(group, deletions, problems, next);
-                    },
-                    done);
+            return mirror.flow().each(standings.keySet(), DELETES_IN_FLIGHT, group -> {
+                Standing standing = standings.get(group);
+                Map<PartitionName, Change> deletions = new HashMap<>();
+                standing.offsets().forEach((at, committed) -> {
+                    if (sourceOffset(group, at) < 0 && !standing.subscribed().contains(at.topic())) {
+                        deletions.put(
+                                at, new Change(committed.offset(), null, false, mirroringEpoch(partitions.get(at))));
+                    }
+                });
+                return delete(group, deletions, problems);
+            });
         });
     }
 
@@ -225,34 +220,27 @@ public final class FailoverChanges {
                 .orElse(-1);
     }
 
-    private void delete(
-            String group, Map<PartitionName, Change> deletions, Map<String, String> problems, Runnable next) {
+    private CompletableFuture<Void> delete(
+            String group, Map<PartitionName, Change> deletions, Map<String, String> problems) {
         if (deletions.isEmpty()) {
-            next.run();
-            return;
+            return completedFuture(null);
         }
         String problem = "an offset of group " + Printable.of(group) + " was not deleted: ";
-        mirror.onLoop(
-                mirror.groups().delete(group, deletions),
-                deleted -> {
-                    deletions.forEach((at, change) -> {
-                        if (deleted.contains(at)) {
-                            LOG.atInfo()
-                                    .addKeyValue("mirror", mirror.name())
-                                    .addKeyValue("group", Printable.logValue(group))
-                                    .addKeyValue("topic", at.topic())
-                                    .addKeyValue("partition", at.partition())
-                                    .addKeyValue("offset", change.from())
-                                    .log("Deleted a committed offset that the source does not have");
-                        } else {
-                            problems.put(at.topic(), problem + "the group or the partition changed");
-                        }
-                    });
-                    next.run();
-                },
-                failure -> {
-                    deletions.keySet().forEach(at -> problems.put(at.topic(), problem + Texts.reason(failure)));
-                    next.run();
-                });
+        return Stages.accept(
+                mirror.flow().on(mirror.groups().delete(group, deletions)),
+                deleted -> deletions.forEach((at, change) -> {
+                    if (deleted.contains(at)) {
+                        LOG.atInfo()
+                                .addKeyValue("mirror", mirror.name())
+                                .addKeyValue("group", Printable.logValue(group))
+                                .addKeyValue("topic", at.topic())
+                                .addKeyValue("partition", at.partition())
+                                .addKeyValue("offset", change.from())
+                                .log("Deleted a committed offset that the source does not have");
+                    } else {
+                        problems.put(at.topic(), problem + "the group or the partition changed");
+                    }
+                }),
+                failure -> deletions.keySet().forEach(at -> problems.put(at.topic(), problem + Texts.reason(failure))));
     }
 }

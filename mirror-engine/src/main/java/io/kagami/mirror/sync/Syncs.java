@@ -3,7 +3,6 @@ package io.kagami.mirror.sync;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.cut.core.GroupOffsets;
-import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -50,14 +49,12 @@ import io.kagami.protocol.status.SyncNotes;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -90,8 +87,7 @@ public final class Syncs {
     private final ConfigSync configSync;
     private final AclSync acls;
     private final FailoverChanges failoverChanges;
-    private final Map<Long, Runnable> comparing = new HashMap<>();
-    private long comparisons;
+
     private int drainsWaiting;
 
     /** @param clock the mirror's, which continues from one coordinator to the next */
@@ -120,7 +116,7 @@ public final class Syncs {
         this.moves = new GroupMoves(mirror, source, groupSync, synced, changelogs);
         this.groupsAtStop = new GroupsAtStop(mirror, source, synced, moves, changelogs);
         this.receiptOffsets = new ReceiptOffsets(
-                (topics, done) -> groupsAtStop.prepareReceipts(topics, () -> comparison.compare(topics, done)),
+                topics -> groupsAtStop.prepareReceipts(topics).thenCompose(prepared -> comparison.compare(topics)),
                 mirror.executor()::post);
         this.clamp = new OffsetClamp(mirror, leaders, synced, covered);
         this.groups =
@@ -129,17 +125,18 @@ public final class Syncs {
         this.failoverChanges = new FailoverChanges(mirror, leaders, synced, configSync, groupSync, groups);
     }
 
-    private void groupRound(SyncTimer.Done done) {
+    private CompletableFuture<SyncTimer.Outcome> groupRound() {
         Set<String> topics = new HashSet<>(mirror.topicNames());
         groupSync.retain(topics);
         comparison.retain(topics);
         clamp.retain(topics);
         groupsAtStop.retain(topics);
-        groupSync.round(
-                drainsWaiting > 0,
-                outcome -> compareGroups(() -> {
-                    done.with(outcome);
-                    groupConfigs.onOffsetsSynced();
+        return groupSync.round(drainsWaiting > 0).thenCompose(outcome -> compareGroups()
+                .thenApply(compared -> {
+                    // A caller of this round may ask for the configs first, and then need not wait for a second read of
+                    // them.
+                    mirror.executor().post(groupConfigs::onOffsetsSynced);
+                    return outcome;
                 }));
     }
 
@@ -150,26 +147,14 @@ public final class Syncs {
     }
 
     /** Makes {@link #report} and {@link #differences} reflect commits on the destination since the last round. */
-    public void compareGroups(Runnable then) {
-        long id = ++comparisons;
-        comparing.put(id, then);
-        MirrorExecutor.Cancel timer = mirror.executor().after(COMPARE_MS, () -> compared(id));
-        comparison.compare(activeTopics(), rows -> {
-            timer.cancel();
-            compared(id);
-        });
-    }
-
-    private void compared(long id) {
-        Runnable then = comparing.remove(id);
-        if (then != null) {
-            then.run();
-        }
+    public CompletableFuture<Void> compareGroups() {
+        return mirror.flow()
+                .within(COMPARE_MS, comparison.compare(activeTopics()).thenApply(rows -> null), null);
     }
 
     /** Reads the topic's group offsets for its receipt, and updates its {@link #differences}. */
-    public void groupOffsets(LocalTopic topic, Consumer<List<GroupComparison.Row>> done) {
-        receiptOffsets.read(topic, done);
+    public CompletableFuture<List<GroupComparison.Row>> groupOffsets(LocalTopic topic) {
+        return receiptOffsets.read(topic);
     }
 
     /**
@@ -209,8 +194,8 @@ public final class Syncs {
         return groupsAtStop;
     }
 
-    public void afterGroupRound(Runnable then) {
-        groups.now(then);
+    public CompletableFuture<Void> syncGroups() {
+        return groups.now();
     }
 
     /** Drops what was kept about the topic's groups for its receipt. */
@@ -228,8 +213,8 @@ public final class Syncs {
     }
 
     /** Brings the synced offsets of stopping partitions into the ranges of their logs, and back to the covered round. */
-    public void clampOffsets(List<FinalLog> logs, Runnable done) {
-        covered.beforeWritable(logs).thenRun(() -> clamp.clamp(logs, done));
+    public CompletableFuture<Void> clampOffsets(List<FinalLog> logs) {
+        return covered.beforeWritable(logs).thenCompose(chosen -> clamp.clamp(logs));
     }
 
     /** See {@link GapOffsets}. */
@@ -264,15 +249,11 @@ public final class Syncs {
         return acls.accounts();
     }
 
-    private void syncConfigs() {
-        configs.now(() -> {});
-    }
-
     /** Applies changed intervals and filters. */
     public void configured() {
         configSync.rereadAll();
         if (configSync.defaultsChanged()) {
-            syncConfigs();
+            configs.now();
         }
         configs.soon();
         groups.soon();
@@ -312,29 +293,37 @@ public final class Syncs {
     /** Applies the held config changes of these topics. */
     public void acceptConfigs(Collection<String> topics) {
         configSync.accept(topics);
-        configs.now(() -> {});
+        configs.now();
     }
 
-    /** One whole round of each, with stable group offsets; {@code done} gets what they could not do for these topics. */
-    public void now(Collection<String> topics, Consumer<List<Notice>> done) {
-        acls.now(() -> configs.now(() -> {
-            drainsWaiting++;
-            groups.now(() -> {
-                drainsWaiting--;
-                List<Notice> problems = problems(topics);
-                groupConfigs.now(() -> done.accept(problems));
-            });
-        }));
+    /** One whole round of each, with stable group offsets. Completes with what they could not do for these topics. */
+    public CompletableFuture<List<Notice>> now(Collection<String> topics) {
+        return acls.now()
+                .thenCompose(done -> configs.now())
+                .thenCompose(done -> {
+                    drainsWaiting++;
+                    return groups.now();
+                })
+                .thenCompose(done -> {
+                    drainsWaiting--;
+                    List<Notice> problems = problems(topics);
+                    return groupConfigs.now().thenApply(last -> problems);
+                });
     }
 
     /**
      * Runs one round of each sync, because the source's values keep changing, and reports what still differs for these topics. A difference that the
      * mirror's configuration asks for, or that only lag causes, is a warning.
      */
-    public void compare(List<String> topics, Consumer<List<MirrorFinding>> done) {
-        Runnable report = () -> quotas.compare(ofQuotas -> done.accept(
-                Stream.concat(findings(topics).stream(), ofQuotas.stream()).toList()));
-        acls.timer().now(() -> configs.now(() -> groups.now(() -> groupConfigs.now(report))));
+    public CompletableFuture<List<MirrorFinding>> compare(List<String> topics) {
+        return acls.timer()
+                .now()
+                .thenCompose(done -> configs.now())
+                .thenCompose(done -> groups.now())
+                .thenCompose(done -> groupConfigs.now())
+                .thenCompose(done -> quotas.compare())
+                .thenApply(ofQuotas -> Stream.concat(findings(topics).stream(), ofQuotas.stream())
+                        .toList());
     }
 
     private List<MirrorFinding> findings(List<String> topics) {

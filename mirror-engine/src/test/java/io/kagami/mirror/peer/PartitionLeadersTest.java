@@ -121,7 +121,9 @@ class PartitionLeadersTest {
     @Test
     void commitsShareOneCallPerNodeAndFailSeparately() {
         List<CommitResult> results = new ArrayList<>();
-        leaders(4).commit(List.of(commit("a", 1), commit("b", 0), commit("c", 0, 3), commit("d", 2)), results::addAll);
+        leaders(4)
+                .commit(List.of(commit("a", 1), commit("b", 0), commit("c", 0, 3), commit("d", 2)))
+                .thenAccept(results::addAll);
 
         assertThat(timeoutsMs).hasSize(2);
         assertThat(results).extracting(result -> result.error() == null).containsExactly(false, true, false, true);
@@ -131,10 +133,10 @@ class PartitionLeadersTest {
 
     @Test
     void aLeaderGetsMoreTimeInALargeMirrorOrOnRequest() {
-        leaders(1).statuses(List.of("t"), statuses -> {});
-        leaders(1).statuses(List.of("t"), 9_000, statuses -> {});
-        leaders(20_000).statuses(List.of("t"), statuses -> {});
-        leaders(20_000).statusesOfAllBrokers(List.of("t"), statuses -> {});
+        leaders(1).statuses(List.of("t"));
+        leaders(1).statuses(List.of("t"), 9_000);
+        leaders(20_000).statuses(List.of("t"));
+        leaders(20_000).statusesOfAllBrokers(List.of("t"));
 
         assertThat(timeoutsMs).containsExactly(3_001L, 9_000L, 23_000L, 23_000L, 15_000L, 15_000L);
     }
@@ -142,7 +144,7 @@ class PartitionLeadersTest {
     @Test
     void theLagOfUnreportedPartitionsIsUnknown() {
         List<TotalLag> totals = new ArrayList<>();
-        leaders(3).lag(totals::add);
+        leaders(3).lag().thenAccept(totals::add);
 
         assertThat(totals).containsExactly(TotalLag.ofUnknown(3));
     }

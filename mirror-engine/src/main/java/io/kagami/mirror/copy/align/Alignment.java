@@ -20,7 +20,6 @@ import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.LeaderEvents;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.BatchProbe;
-import io.kagami.mirror.source.OffsetLookup.Request;
 import io.kagami.mirror.source.OffsetLookup.Response;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceCluster.Leader;
@@ -91,7 +90,7 @@ public final class Alignment {
         this.divergence = new DivergenceFinder(mirror, source, probe);
         this.truncator = new LogTruncator(mirror);
 
-        this.guard = new TruncationGuard(source);
+        this.guard = new TruncationGuard(mirror.executor(), source);
         this.recopyCheck = new RecopyCheck(mirror, source, retention, deletions);
         this.planner = new TruncationPlanner(mirror, source, truncator, guard);
         this.gaps = new RetentionGaps(mirror, source, planner, truncator, guard, retention, deletions, events);
@@ -106,34 +105,36 @@ public final class Alignment {
             return;
         }
         // This node's metadata may be older than that from which the coordinator created the topic.
-        Runnable judge = () -> {
+        mirror.whenDone(source.refresh(part.id().topic()), refreshed -> {
             if (source.same(part.fetch().sourceKey())) {
                 attempt(run, 1);
             } else if (run.current().getAsBoolean()) {
                 part.owner().failed(guard.anotherTopic(part));
             }
-        };
-        source.sharedMetadata(List.of(part.id().topic()), metadata -> judge.run(), failure -> judge.run());
+        });
     }
 
     /** Finds what the first alignment of an existing topic would truncate, and changes nothing. */
-    public void preview(
+    public CompletableFuture<TruncationPreview> preview(
             LeaderCalls.Topic topic,
             List<Integer> partitions,
             Set<Permit> permits,
-            List<KnownCommon.Memory> sourceMemory,
-            Consumer<TruncationPreview> then) {
-        new ExistingLogCheck(mirror, source, divergence, recopyCheck, topic, permits, then)
+            List<KnownCommon.Memory> sourceMemory) {
+        CompletableFuture<TruncationPreview> preview = new CompletableFuture<>();
+        new ExistingLogCheck(mirror, source, divergence, recopyCheck, topic, permits, preview::complete)
                 .check(partitions, sourceMemory);
+        return preview;
     }
 
-    /** Salvages and truncates the tail of a stopping partition. It moves no group, and completes {@code done} unless the stop is no longer current. */
-    public void truncateToCut(
-            PartitionAlignment part, CutPlan cut, long stopId, BooleanSupplier current, CompletableFuture<Void> done) {
+    /** Salvages and truncates the tail of a stopping partition. It moves no group, and completes unless the stop is no longer current. */
+    public CompletableFuture<Void> truncateToCut(
+            PartitionAlignment part, CutPlan cut, long stopId, BooleanSupplier current) {
         String why = "truncated by a consistent failover, which dropped " + cut.commits()
                 + " committed transactions and " + cut.plainRecords() + " plain records here";
         LogTruncator.Plan plan = new LogTruncator.Plan(cut.removal(), cut.extent(), stopId, -1, why, false);
+        CompletableFuture<Void> done = new CompletableFuture<>();
         truncator.run(part, plan, current, () -> done.complete(null), done::completeExceptionally);
+        return done;
     }
 
     /** The action of ULE_RECOVERY. */
@@ -237,7 +238,7 @@ public final class Alignment {
     /** Empties the log for {@code --recopy}, then aligns it as usual. */
     private void recopy(Run run, int attempt) {
         PartitionAlignment part = run.part();
-        source.offsets().request(new Request(part.id().topic(), part.id().partition(), -1, response -> {
+        mirror.whenDone(source.offsets().logStart(part.id().topic(), part.id().partition()), response -> {
             Optional<Position> at = mirror.local().position(part.id());
             if (!run.current().getAsBoolean()) {
                 return;
@@ -252,7 +253,7 @@ public final class Alignment {
                 part.fetch().onSourceStart(response.sourceStart());
                 planner.all(part, run.current(), at.get(), () -> attempt(run, 1));
             }
-        }));
+        });
     }
 
     /** Compares by leader epochs, which is valid because the whole log came from this source. */
@@ -261,7 +262,7 @@ public final class Alignment {
         int lastEpoch = at.isEmpty() ? -1 : at.lastBatchEpoch();
         int leaderEpoch =
                 source.leader(part.id().topic(), part.id().partition()).epoch();
-        source.offsets().request(new Request(part.id().topic(), part.id().partition(), lastEpoch, response -> {
+        mirror.whenDone(source.offsets().epochEnd(part.id().topic(), part.id().partition(), lastEpoch), response -> {
             if (!run.current().getAsBoolean()) {
                 return;
             }
@@ -271,7 +272,7 @@ public final class Alignment {
             } else {
                 judge.run();
             }
-        }));
+        });
     }
 
     /** Whether the source has deleted all records in which the failed alignment may have found a divergence. */
@@ -382,12 +383,11 @@ public final class Alignment {
         run.part().owner().note(why);
         long delay = RetryPolicy.backoffMs(
                 attempt, RETRY_INITIAL_MS, RETRY_MAX_MS, mirror.executor().jitter());
-        Runnable retry = () -> attempt(run, attempt + 1);
         mirror.executor()
                 .after(
                         delay,
-                        () -> source.sharedMetadata(
-                                List.of(run.part().id().topic()), metadata -> retry.run(), failure -> retry.run()));
+                        () -> mirror.whenDone(
+                                source.refresh(run.part().id().topic()), refreshed -> attempt(run, attempt + 1)));
     }
 
     private void aligned(Run run, Position at) {
@@ -496,7 +496,7 @@ public final class Alignment {
     /** The first alignment after a start, when the origin of the log's records is unknown. */
     private void first(Run run, int attempt) {
         PartitionAlignment part = run.part();
-        source.mirrors().positions(List.of(part.id().topicId()), response -> {
+        mirror.whenDone(source.mirrors().positions(List.of(part.id().topicId())), response -> {
             if (!run.current().getAsBoolean()) {
                 return;
             }

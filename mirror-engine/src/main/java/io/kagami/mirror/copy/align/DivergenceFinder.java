@@ -11,7 +11,6 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.BatchProbe;
 import io.kagami.mirror.source.BatchProbe.Outcome;
 import io.kagami.mirror.source.OffsetLookup;
-import io.kagami.mirror.source.OffsetLookup.Request;
 import io.kagami.mirror.source.OffsetLookup.Response;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.TruncationPreview.Identity;
@@ -81,7 +80,7 @@ final class DivergenceFinder {
     /** Unlike {@link #find}, this takes no deleted batch for an equal one. */
     void identify(
             MirrorPartition id, long mirroredEnd, long sourceStart, Consumer<Identity> then, Consumer<String> failed) {
-        probe.compare(id, mirroredEnd, outcome -> {
+        mirror.whenDone(probe.compare(id, mirroredEnd), outcome -> {
             if (outcome instanceof Outcome.Unavailable no) {
                 failed.accept(no.text());
             } else if (outcome instanceof Outcome.Compared at && at.verdict() != TailSearch.Verdict.UNKNOWN) {
@@ -99,8 +98,9 @@ final class DivergenceFinder {
             then.accept(new Found.Refused(lie.text()));
             return;
         }
-        lookups.request(new Request(
-                id.topic(), id.partition(), epoch, response -> onResponse(id, local, expected, step, response, then)));
+        mirror.whenDone(
+                lookups.epochEnd(id.topic(), id.partition(), epoch),
+                response -> onResponse(id, local, expected, step, response, then));
     }
 
     private void onResponse(
@@ -149,7 +149,7 @@ final class DivergenceFinder {
             return;
         }
         TailSearch.Step.Compare requested = (TailSearch.Step.Compare) step;
-        probe.compare(search.id(), requested.below(), outcome -> {
+        mirror.whenDone(probe.compare(search.id(), requested.below()), outcome -> {
             if (outcome instanceof Outcome.Unavailable no) {
                 search.then().accept(new Found.Unavailable(no.text()));
             } else if (outcome instanceof Outcome.Compared at) {
@@ -172,7 +172,7 @@ final class DivergenceFinder {
                             "waiting for the source's high watermark to reach offset " + batch.next()));
             return;
         }
-        lookups.request(new Request(search.id().topic(), search.id().partition(), -1, response -> {
+        mirror.whenDone(lookups.logStart(search.id().topic(), search.id().partition()), response -> {
             if (response.ok()) {
                 TailSearch.Verdict verdict =
                         response.sourceStart() >= batch.next() ? TailSearch.Verdict.UNKNOWN : TailSearch.Verdict.OTHER;
@@ -180,7 +180,7 @@ final class DivergenceFinder {
             } else {
                 search.then().accept(new Found.Unavailable(response.text()));
             }
-        }));
+        });
     }
 
     /** @param compared whether the destination has a record or a digest below {@code equalBelow} that did not differ */

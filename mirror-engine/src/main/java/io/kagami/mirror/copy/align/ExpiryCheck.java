@@ -4,8 +4,6 @@ import io.kagami.log.LogReader;
 import io.kagami.log.LogView;
 import io.kagami.log.NotLocalException;
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
@@ -29,7 +27,7 @@ record ExpiryCheck(LeaderContext mirror, SourceCluster source, RecopyCheck.Log l
                 .log(log.id())
                 .orElseThrow(() -> new IllegalStateException("the destination log is not open"))
                 .view();
-        return sourceOffset(OffsetQuery.LAST_STABLE.timestamp()).thenCompose(sourceEnd -> new Flow(mirror.executor())
+        return sourceOffset(OffsetQuery.LAST_STABLE.timestamp()).thenCompose(sourceEnd -> mirror.flow()
                 .on(NotLocalException.retry(
                         () -> (retention.bytes() >= 0 && retention.couldLeave(estimateBytes(view, sourceEnd - offset)))
                                 || beginsExpired(view, keptFromMs),
@@ -63,13 +61,12 @@ record ExpiryCheck(LeaderContext mirror, SourceCluster source, RecopyCheck.Log l
     private CompletableFuture<Long> sourceOffset(long timestamp) {
         SourceKey key =
                 new SourceKey(log.id().topic(), log.sourceTopicId(), log.id().partition());
-        return Stages.of(result -> EndOffsets.readCommitted(source, List.of(key), timestamp, offsets -> {
+        return EndOffsets.readCommitted(source, List.of(key), timestamp).thenApply(offsets -> {
             EndOffsets.End found = offsets.get(key);
-            if (found.error() == null) {
-                result.complete(found.offset());
-            } else {
-                result.completeExceptionally(new IllegalStateException(found.error()));
+            if (found.error() != null) {
+                throw new IllegalStateException(found.error());
             }
-        }));
+            return found.offset();
+        });
     }
 }

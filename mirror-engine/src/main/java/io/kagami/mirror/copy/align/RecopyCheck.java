@@ -86,7 +86,7 @@ final class RecopyCheck {
     /** Finds the offset below which a recopy must keep the log, because the source may lack its records. It is 0 if there is none. */
     void keptOffset(Log log, Consumer<Long> then, Consumer<String> failed) {
         long sourceStart = log.common().sourceStart();
-        retention.afterRestore(
+        afterRestore(
                 log.id().topic(),
                 restored -> {
                     Optional<LeaderLog> local = mirror.local().log(log.id());
@@ -124,7 +124,11 @@ final class RecopyCheck {
 
     /** Finds whether the log outlasts a retention gap at the start of mirroring. */
     void keepsDeleted(String topic, Consumer<Boolean> then, Consumer<String> failed) {
-        retention.afterRestore(topic, restored -> then.accept(restored.kept().deleted()), failed);
+        afterRestore(topic, restored -> then.accept(restored.kept().deleted()), failed);
+    }
+
+    private void afterRestore(String topic, Consumer<RetentionCheck.Restored> then, Consumer<String> failed) {
+        mirror.whenDone(retention.afterRestore(topic), then, failure -> failed.accept(Texts.reason(failure)));
     }
 
     /** Finds the mirrored offsets that both clusters have deleted since the failover, unless they are known to be expired or purged. */
@@ -140,7 +144,7 @@ final class RecopyCheck {
         Optional<TruncationPreview.Recopy> lost =
                 Optional.of(new TruncationPreview.Recopy(log.id().partition(), RecopyReason.LOST, from, end));
         DeletionCheck.Deletion deletion = new DeletionCheck.Deletion(log.id(), from, end, -1);
-        retention.afterRestore(
+        afterRestore(
                 log.id().topic(),
                 restored -> mirror.onLoop(
                         Flow.attempt(() -> deletions
@@ -198,7 +202,7 @@ final class RecopyCheck {
                         boolean written = common < log.at().endOffset()
                                 && (marks.endOffset() != log.at().endOffset()
                                         || !marks.aborted().isEmpty());
-                        retention.afterRestore(
+                        afterRestore(
                                 log.id().topic(),
                                 restored -> decide(log, written, restored.configs(), then, failed),
                                 failed);
@@ -258,7 +262,7 @@ final class RecopyCheck {
         } else {
             SourceKey key = new SourceKey(
                     log.id().topic(), log.sourceTopicId(), log.id().partition());
-            EndOffsets.readCommitted(source, List.of(key), nowMs - retentionMs, offsets -> {
+            mirror.whenDone(EndOffsets.readCommitted(source, List.of(key), nowMs - retentionMs), offsets -> {
                 EndOffsets.End retained = offsets.get(key);
                 if (retained.error() == null) {
                     then.accept(retained.offset() < 0

@@ -12,6 +12,7 @@ import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.LeaderEvents;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LocalPartitions.Result;
@@ -107,7 +108,7 @@ final class RetentionGaps {
             loseRecords(gap);
             return;
         }
-        retention.check(gap.id().topic(), gap.current(), gap.ifCurrent(verdict -> {
+        mirror.whenDone(retention.check(gap.id().topic(), gap.current()), gap.ifCurrent(verdict -> {
             if (verdict == Verdict.UNKNOWN) {
                 handle(gap, follow);
             } else if (verdict != Verdict.DELETE) {
@@ -141,7 +142,7 @@ final class RetentionGaps {
         if (mirror.config().haltOnRetentionGap()) {
             halt(gap, StatusCode.RETENTION_GAP_HALTED.of(gap.firstMissing(), lastMissing, mirror.name()));
         } else if (beginsMirroring(gap)) {
-            retention.check(gap.id().topic(), gap.current(), gap.ifCurrent(verdict -> {
+            mirror.whenDone(retention.check(gap.id().topic(), gap.current()), gap.ifCurrent(verdict -> {
                 switch (verdict) {
                     case DELETE -> restart(gap);
                     case UNKNOWN -> loseRecords(gap);
@@ -159,7 +160,7 @@ final class RetentionGaps {
                                     .of(gap.firstMissing(), lastMissing)
                                     .cause()
                             + "; waiting for the source's topic configs before destination records are deleted");
-            retention.check(gap.id().topic(), gap.current(), gap.ifCurrent(verdict -> {
+            mirror.whenDone(retention.check(gap.id().topic(), gap.current()), gap.ifCurrent(verdict -> {
                 gap.part().owner().note(null);
                 switch (verdict) {
                     case DELETE -> pass(gap);
@@ -222,7 +223,16 @@ final class RetentionGaps {
 
     private void findEnd(Gap gap, LongConsumer then) {
         Consumer<PartitionData> read = gap.ifCurrent(data -> onFirstBatch(gap, data, then));
-        source.probes().read(gap.id(), gap.sourceStart(), BATCH_BYTES, read, gap.ifCurrent(gap.retry()));
+        mirror.whenDone(
+                source.probes()
+                        .<Void>read(
+                                gap.id(),
+                                gap.sourceStart(),
+                                BATCH_BYTES,
+                                data -> Stages.after(() -> read.accept(data)),
+                                reason -> Stages.after(
+                                        () -> gap.ifCurrent(gap.retry()).accept(reason))),
+                done -> {});
     }
 
     /** The source has deleted the log's records too, which is reviewed like any other deletion. */

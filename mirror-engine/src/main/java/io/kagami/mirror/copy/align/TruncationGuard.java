@@ -2,6 +2,7 @@ package io.kagami.mirror.copy.align;
 
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.status.StatusCode;
@@ -15,9 +16,11 @@ import java.util.function.Consumer;
  * this cluster. Used on the mirror's loop only.
  */
 final class TruncationGuard {
+    private final MirrorExecutor loop;
     private final SourceCluster source;
 
-    TruncationGuard(SourceCluster source) {
+    TruncationGuard(MirrorExecutor loop, SourceCluster source) {
+        this.loop = loop;
         this.source = source;
     }
 
@@ -44,8 +47,8 @@ final class TruncationGuard {
     }
 
     private void request(PartitionAlignment part, Runnable proceed, Consumer<Failure> refused) {
-        source.sharedMetadata(
-                List.of(part.id().topic()),
+        loop.whenDone(
+                source.sharedMetadata(List.of(part.id().topic())),
                 metadata -> {
                     ClusterMetadata.Topic topic =
                             metadata.topics().get(part.id().topic());
@@ -66,7 +69,7 @@ final class TruncationGuard {
     }
 
     private void unlessLooped(PartitionAlignment part, Runnable proceed, Consumer<Failure> refused) {
-        source.mirrors().paths(metadata -> {
+        loop.whenDone(source.mirrors().paths(), metadata -> {
             Optional<Failure> loop = source.mirrors().loop(part.id().topic());
             if (!metadata.ok()) {
                 refused.accept(postponed(metadata.failure()));

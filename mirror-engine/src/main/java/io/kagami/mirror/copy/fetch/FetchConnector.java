@@ -51,8 +51,8 @@ final class FetchConnector {
     /** At most one consumer runs. A connection to another cluster than the pinned one, or one that is made after {@link #close}, is dropped. */
     void connect(Consumer<Connection> ok, Consumer<Notice> unusable, Consumer<Throwable> failed) {
         busy = true;
-        source.connect(
-                node,
+        executor.whenDone(
+                source.connect(node),
                 made -> {
                     int version = made.version(ApiKeys.FETCH.id).orElse(-1);
                     if (closed) {

@@ -7,7 +7,6 @@ import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.BatchProbe;
-import io.kagami.mirror.source.OffsetLookup;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.DeletionCheck;
 import io.kagami.mirror.status.RetentionCheck;
@@ -15,10 +14,11 @@ import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.status.Notice;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiConsumer;
 import org.apache.kafka.common.Uuid;
 
 /** The entry point of this package: fetches the partitions that this broker leads for one mirror. Used on the mirror's loop only. */
@@ -136,9 +136,9 @@ public final class FetchPipeline {
         recreated.note(part, newId.getLeastSignificantBits(), "the topic was recreated on the source with ID " + newId);
     }
 
-    /** Reports each partition whose last batch differs from the source's or cannot be compared, then runs {@code done}. */
-    public void compareTails(List<PartitionFetch> parts, BiConsumer<PartitionFetch, String> failed, Runnable done) {
-        TailComparison.run(mirror, source, parts, failed, done);
+    /** Completes with a reason for each topic in which a last batch differs from the source's or cannot be compared. */
+    public CompletableFuture<Map<String, String>> compareTails(List<PartitionFetch> parts) {
+        return new TailComparison(mirror, source).run(parts);
     }
 
     /** Runs the checks that idle partitions would otherwise never get, and follows leader changes. */
@@ -184,13 +184,12 @@ public final class FetchPipeline {
     }
 
     private void checkLogStart(PartitionFetch part) {
-        source.offsets()
-                .request(new OffsetLookup.Request(part.id().topic(), part.id().partition(), -1, response -> {
-                    if (response.ok() && isMirroring(part)) {
-                        part.onSourceStart(Math.max(part.sourceStart(), response.sourceStart()));
-                        starts.follow(part);
-                    }
-                }));
+        mirror.whenDone(source.offsets().logStart(part.id().topic(), part.id().partition()), response -> {
+            if (response.ok() && isMirroring(part)) {
+                part.onSourceStart(Math.max(part.sourceStart(), response.sourceStart()));
+                starts.follow(part);
+            }
+        });
     }
 
     /** @param fraction of the mirror's active partitions that this node leads */

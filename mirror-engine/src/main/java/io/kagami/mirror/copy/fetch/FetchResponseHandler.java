@@ -69,7 +69,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
         this.compaction = compaction;
         this.starts = starts;
         this.recreation = recreation;
-        this.tails = new TailCheck(probe);
+        this.tails = new TailCheck(mirror.executor(), probe);
         this.bad = new BadBatches(mirror, fetchers);
     }
 

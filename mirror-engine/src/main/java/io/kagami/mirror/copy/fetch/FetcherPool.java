@@ -155,8 +155,8 @@ final class FetcherPool {
                 then.accept(part);
             }
         };
-        source.sharedMetadata(
-                names,
+        mirror.whenDone(
+                source.sharedMetadata(names),
                 metadata -> some.forEach(part -> current.accept(
                         part, source.same(part.sourceKey()) ? same : other -> leaderError(other, false))),
                 failure -> some.forEach(part -> current.accept(part, gone -> leaderError(gone, false))));
@@ -212,8 +212,8 @@ final class FetcherPool {
             refreshing = false;
             return;
         }
-        source.sharedMetadata(
-                topics,
+        mirror.whenDone(
+                source.sharedMetadata(topics),
                 metadata -> {
                     refreshing = false;
                     refreshFailures = 0;

@@ -85,7 +85,7 @@ final class LogStartFollower {
     }
 
     private void check(PartitionFetch part, BooleanSupplier current, Runnable delete) {
-        guard.check(part.id().topic(), current, verdict -> {
+        mirror.whenDone(guard.check(part.id().topic(), current), verdict -> {
             if (verdict == Verdict.DELETE && !isCopyStart(part, part.sourceStart())) {
                 delete.run();
             } else if (verdict == Verdict.UNKNOWN && current.getAsBoolean()) {

@@ -1,6 +1,7 @@
 package io.kagami.mirror.copy.fetch;
 
 import io.kagami.mirror.core.TailSearch.Verdict;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.BatchProbe;
 import io.kagami.mirror.source.BatchProbe.Outcome;
@@ -17,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
  */
 final class TailCheck {
 
+    private final MirrorExecutor loop;
     private final BatchProbe probe;
     /** The callers that wait for each unfinished proof. A future runs its dependents in no defined order, and appends must keep theirs. */
     private final IdentityHashMap<CompletableFuture<Void>, List<CompletableFuture<Void>>> waiting =
@@ -54,7 +56,8 @@ final class TailCheck {
         }
     }
 
-    TailCheck(BatchProbe probe) {
+    TailCheck(MirrorExecutor loop, BatchProbe probe) {
+        this.loop = loop;
         this.probe = probe;
     }
 
@@ -91,7 +94,7 @@ final class TailCheck {
             check.complete(null);
             return check;
         }
-        probe.compare(part.id(), at.endOffset(), outcome -> {
+        loop.whenDone(probe.compare(part.id(), at.endOffset()), outcome -> {
             if (outcome instanceof Outcome.Unavailable no) {
                 drop(part, check, no.text());
             } else if (outcome instanceof Outcome.Beyond) {

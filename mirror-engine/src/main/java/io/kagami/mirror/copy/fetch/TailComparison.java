@@ -1,5 +1,7 @@
 package io.kagami.mirror.copy.fetch;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.align.core.LedgerEntry;
@@ -9,11 +11,10 @@ import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.BatchProbe;
 import io.kagami.mirror.source.SourceCluster;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.BiConsumer;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,50 +25,29 @@ final class TailComparison {
 
     private final LeaderContext mirror;
     private final BatchProbe probe;
-    private final Deque<PartitionFetch> rest;
-    private final BiConsumer<PartitionFetch, String> failed;
-    private final Runnable done;
-    private int inFlight;
+    private final Map<String, String> reasons = new HashMap<>();
 
-    private TailComparison(
-            LeaderContext mirror,
-            SourceCluster source,
-            List<PartitionFetch> parts,
-            BiConsumer<PartitionFetch, String> failed,
-            Runnable done) {
+    TailComparison(LeaderContext mirror, SourceCluster source) {
         this.mirror = mirror;
         this.probe = new BatchProbe(mirror, source);
-        this.rest = new ArrayDeque<>(parts);
-        this.failed = failed;
-        this.done = done;
     }
 
-    /** Reports each partition that differs or cannot be compared, then runs {@code done}. */
-    static void run(
-            LeaderContext mirror,
-            SourceCluster source,
-            List<PartitionFetch> parts,
-            BiConsumer<PartitionFetch, String> failed,
-            Runnable done) {
-        new TailComparison(mirror, source, parts, failed, done).next();
+    /** See {@link FetchPipeline#compareTails}. */
+    CompletableFuture<Map<String, String>> run(List<PartitionFetch> parts) {
+        return mirror.flow().each(parts, IN_FLIGHT_MAX, this::compare).thenApply(all -> Map.copyOf(reasons));
     }
 
-    private void next() {
-        while (inFlight < IN_FLIGHT_MAX && !rest.isEmpty()) {
-            PartitionFetch part = rest.remove();
-            Optional<Position> local = mirror.local()
-                    .position(part.id())
-                    .filter(at -> probe.canCompare(part.id(), at, part.sourceStart()));
-            if (local.isPresent() && !isVouchedFor(part)) {
-                inFlight++;
-                long generation = part.generation();
-                probe.compare(part.id(), local.get().endOffset(), outcome -> mirror.executor()
-                        .post(() -> onOutcome(part, generation, local.get().endOffset() - 1, outcome)));
-            }
+    private CompletableFuture<Void> compare(PartitionFetch part) {
+        Position local = mirror.local()
+                .position(part.id())
+                .filter(at -> probe.canCompare(part.id(), at, part.sourceStart()))
+                .orElse(null);
+        if (local == null || isVouchedFor(part)) {
+            return completedFuture(null);
         }
-        if (inFlight == 0) {
-            done.run();
-        }
+        long generation = part.generation();
+        return probe.compare(part.id(), local.endOffset())
+                .thenAccept(outcome -> onOutcome(part, generation, local.endOffset() - 1, outcome));
     }
 
     /** A current fetch session whose connection has proven the tail would have reported a divergence. */
@@ -97,10 +77,10 @@ final class TailComparison {
 
     private void onOutcome(PartitionFetch part, long generation, long lastOffset, BatchProbe.Outcome outcome) {
         if (outcome instanceof BatchProbe.Outcome.Unavailable none) {
-            failed.accept(part, "the last destination batch could not be compared with the source's: " + none.text());
+            report(part, "the last destination batch could not be compared with the source's: " + none.text());
         } else if (outcome instanceof BatchProbe.Outcome.Beyond
                 || (outcome instanceof BatchProbe.Outcome.Compared compared && compared.verdict() == Verdict.OTHER)) {
-            failed.accept(part, "the last destination batch differs from the source's");
+            report(part, "the last destination batch differs from the source's");
             // The fetcher reports a shorter source itself, and an alignment may be truncating a detached partition.
             if (outcome instanceof BatchProbe.Outcome.Compared
                     && part.isAssigned()
@@ -108,7 +88,9 @@ final class TailComparison {
                 record(part.id(), lastOffset);
             }
         }
-        inFlight--;
-        next();
+    }
+
+    private void report(PartitionFetch part, String reason) {
+        reasons.put(part.id().topic(), "partition " + part.id().partition() + ": " + reason);
     }
 }

@@ -1,11 +1,14 @@
 package io.kagami.mirror.copy.lag;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.lag.core.LagClock;
 import io.kagami.mirror.copy.lag.core.LagDrift;
 import io.kagami.mirror.copy.lag.core.LagSample;
 import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LagStore;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -140,20 +143,21 @@ public final class LagCheckpoints {
                 .filter(topic -> topic.role().isMirrored())
                 .map(LocalTopic::name)
                 .toList();
-        leaders.clocksAhead(aheadMs -> aheadMs.forEach(this::onClock));
-        leaders.statuses(active, statuses -> {
+        mirror.whenDone(leaders.clocksAhead(), aheadMs -> aheadMs.forEach(this::onClock));
+        CompletableFuture<Void> polled = leaders.statuses(active).thenCompose(statuses -> {
             memory.observe(statuses);
             memory.onOffsetsSynced(flushedSyncs);
-            store(waiting != null, () -> {
-                running = false;
-                polledAtMs = memory.nowMs();
-                if (waiting != null) {
-                    waiting.complete(null);
-                }
-                if (requested != null) {
-                    poll();
-                }
-            });
+            return store(waiting != null);
+        });
+        mirror.whenDone(polled, done -> {
+            running = false;
+            polledAtMs = memory.nowMs();
+            if (waiting != null) {
+                waiting.complete(null);
+            }
+            if (requested != null) {
+                poll();
+            }
         });
     }
 
@@ -194,7 +198,7 @@ public final class LagCheckpoints {
         }
     }
 
-    private void store(boolean forced, Runnable then) {
+    private CompletableFuture<Void> store(boolean forced) {
         followTopics();
         Map<MirrorPartition, LagSample> changed = memory.current();
         awaitsRate = changed.values().stream().anyMatch(this::awaitsRate);
@@ -211,10 +215,9 @@ public final class LagCheckpoints {
                 || changed.entrySet().stream().anyMatch(each -> needsFlush(each.getKey(), each.getValue()));
         if (mirror.cluster().supports(Feature.FORMAT_8)
                 && (!changed.isEmpty() || (advanced && due) || (flush && unflushed))) {
-            write(changed.entrySet().iterator(), flush, then);
-        } else {
-            then.run();
+            return write(changed.entrySet().iterator(), flush);
         }
+        return completedFuture(null);
     }
 
     private boolean awaitsRate(LagSample sample) {
@@ -226,7 +229,7 @@ public final class LagCheckpoints {
     }
 
     /** Only the last write advances the shared times, because a sample that still refers to them may have fallen behind. */
-    private void write(Iterator<Map.Entry<MirrorPartition, LagSample>> rest, boolean flush, Runnable then) {
+    private CompletableFuture<Void> write(Iterator<Map.Entry<MirrorPartition, LagSample>> rest, boolean flush) {
         Map<MirrorPartition, LagSample> some = new HashMap<>();
         while (rest.hasNext() && some.size() < SAMPLES_PER_WRITE) {
             Map.Entry<MirrorPartition, LagSample> each = rest.next();
@@ -241,8 +244,8 @@ public final class LagCheckpoints {
         Map<Integer, Long> wallMs = new HashMap<>();
         wallOffsetsMs.forEach((node, offsetMs) -> wallMs.put(node, nowMs + offsetMs));
         LagClock next = (rest.hasNext() ? storedClock : clock).at(nowMs, wallMs);
-        mirror.onLoop(
-                mirror.lags().putLag(mirror.name(), new LagStore.Checkpoint(next, some, !flush)),
+        return Stages.branch(
+                mirror.flow().on(mirror.lags().putLag(mirror.name(), new LagStore.Checkpoint(next, some, !flush))),
                 flushed -> {
                     unflushed = !flushed;
                     if (flushed) {
@@ -252,16 +255,12 @@ public final class LagCheckpoints {
                     failing = false;
                     stored.putAll(some);
                     storedClock = next;
-                    if (rest.hasNext()) {
-                        write(rest, flush || flushed, then);
-                    } else {
-                        then.run();
-                    }
+                    return rest.hasNext() ? write(rest, flush || flushed) : completedFuture(null);
                 },
                 failure -> {
                     flushDueAtMs = 0;
                     onFailure(failure);
-                    then.run();
+                    return completedFuture(null);
                 });
     }
 

@@ -1,5 +1,7 @@
 package io.kagami.mirror.copy.leader;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.TopicSelector;
@@ -13,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 
 /**
@@ -100,14 +103,13 @@ final class CurrentOffsets {
             });
             SourceGroups groups = new SourceGroups(
                     source,
-                    mirror.executor(),
+                    mirror.flow(),
                     new SourceGroups.Query(selected, known, List.of(), offsets.keySet(), false),
                     this);
-            if (listed) {
-                groups.read();
-            } else {
-                groups.readKnown();
-            }
+            mirror.whenDone(listed ? groups.read() : groups.readKnown(), listing -> {
+                mirror.executor().after(PAUSE_MS, CurrentOffsets.this::startNext);
+                done.complete(complete);
+            });
         }
 
         /** A consumer that a deletion has passed resets its offset, so the other cluster's offset counts too. */
@@ -126,7 +128,7 @@ final class CurrentOffsets {
         }
 
         @Override
-        public void onGroups(Map<String, SourceGroups.Offsets> groups, long requestedAtMs, Runnable proceed) {
+        public CompletionStage<Void> onGroups(Map<String, SourceGroups.Offsets> groups, long requestedAtMs) {
             groups.forEach((group, onSource) -> {
                 if (onSource.errors().isEmpty()) {
                     current.add(group);
@@ -150,7 +152,7 @@ final class CurrentOffsets {
                     }
                 });
             });
-            proceed.run();
+            return completedFuture(null);
         }
 
         @Override
@@ -166,12 +168,6 @@ final class CurrentOffsets {
         @Override
         public void onProblem(String text) {
             complete = false;
-        }
-
-        @Override
-        public void onEnd(Map<String, SourceGroups.Unsupported> unsupported, boolean allRead) {
-            mirror.executor().after(PAUSE_MS, CurrentOffsets.this::startNext);
-            done.complete(complete);
         }
     }
 }

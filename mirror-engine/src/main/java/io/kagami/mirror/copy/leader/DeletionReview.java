@@ -12,7 +12,6 @@ import io.kagami.mirror.copy.leader.CurrentOffsets.Groups;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.StreamsTopics;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
@@ -62,7 +61,7 @@ public final class DeletionReview implements DeletionCheck {
     public DeletionReview(LeaderContext mirror, SourceCluster source, SourceConfigs configs, Consumer<String> hold) {
         this.mirror = mirror;
         this.source = source;
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
         this.configs = configs;
         this.offsets = new CurrentOffsets(mirror, source);
         this.hold = hold;
@@ -200,9 +199,8 @@ public final class DeletionReview implements DeletionCheck {
 
         /** A mirror that applies destructive configs has not read them since the deletion. */
         private CompletableFuture<Optional<Mistake>> confirm(long firstUnread, String cause) {
-            CompletableFuture<?> read = mirror.config().syncs().destructiveConfigs()
-                    ? Stages.<SourceConfigs.Found>of(found -> configs.read(List.of(id.topic()), found::complete))
-                    : DONE;
+            CompletableFuture<?> read =
+                    mirror.config().syncs().destructiveConfigs() ? configs.read(List.of(id.topic())) : DONE;
             Mistake mistake = new Mistake(id, new Removal.Extent(startOffset, endOffset), cause);
             return read.thenCompose(fresh -> despiteOutage(() -> losesRecordFrom(firstUnread)))
                     .thenApply(loses -> loses ? Optional.of(mistake) : Optional.empty());
@@ -235,8 +233,8 @@ public final class DeletionReview implements DeletionCheck {
                 return CompletableFuture.completedFuture(deletion.sourceEnd());
             }
             SourceKey key = SourceKey.of(mirror.cluster().topic(id.topic()).orElseThrow(), id.partition());
-            return Stages.of(end -> EndOffsets.read(
-                    source, List.of(key), ends -> end.complete(ends.get(key).offset())));
+            return EndOffsets.read(source, List.of(key))
+                    .thenApply(ends -> ends.get(key).offset());
         }
 
         private CompletableFuture<Void> saveOrHold(Mistake mistake) {

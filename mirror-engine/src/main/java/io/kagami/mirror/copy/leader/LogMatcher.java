@@ -1,20 +1,20 @@
 package io.kagami.mirror.copy.leader;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.LogMatch;
 import io.kagami.mirror.core.SourceLoss;
-import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.BatchProbe;
-import io.kagami.mirror.source.OffsetLookup;
 import io.kagami.mirror.source.SourceCluster;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -27,49 +27,44 @@ public record LogMatcher(
     private static final int TOPICS_IN_FLIGHT = 256;
 
     /** It stops at the first partition of each topic that decides. */
-    public void match(List<MirrorPartition> ids, Consumer<Map<String, LogMatch>> then) {
+    public CompletableFuture<Map<String, LogMatch>> match(List<MirrorPartition> ids) {
         Map<String, LogMatch> matches = new TreeMap<>();
-        Windows.run(
-                List.copyOf(ids.stream()
-                        .collect(Collectors.groupingBy(MirrorPartition::topic))
-                        .values()),
-                TOPICS_IN_FLIGHT,
-                (ofTopic, nextTopic) -> Windows.run(
-                        ofTopic,
-                        1,
-                        (id, next) -> {
-                            if (matches.getOrDefault(id.topic(), LogMatch.NO_EVIDENCE)
-                                            .compareTo(LogMatch.SAME)
-                                    >= 0) {
-                                next.run();
-                                return;
-                            }
-                            compare(id, match -> {
-                                matches.merge(id.topic(), match, LogMatch::and);
-                                next.run();
-                            });
-                        },
-                        nextTopic),
-                () -> then.accept(matches));
+        return mirror.flow()
+                .each(
+                        ids.stream()
+                                .collect(Collectors.groupingBy(MirrorPartition::topic))
+                                .values(),
+                        TOPICS_IN_FLIGHT,
+                        ofTopic -> mirror.flow()
+                                .each(
+                                        ofTopic,
+                                        1,
+                                        id -> matches.getOrDefault(id.topic(), LogMatch.NO_EVIDENCE)
+                                                                .compareTo(LogMatch.SAME)
+                                                        >= 0
+                                                ? completedFuture(null)
+                                                : compare(id)
+                                                        .thenAccept(match ->
+                                                                matches.merge(id.topic(), match, LogMatch::and))))
+                .thenApply(all -> matches);
     }
 
-    private void compare(MirrorPartition id, Consumer<LogMatch> then) {
+    private CompletableFuture<LogMatch> compare(MirrorPartition id) {
         LedPartition part = partitions.apply(id).orElse(null);
         Position log = mirror.local().position(id).orElse(null);
         if (part == null || log == null) {
-            then.accept(LogMatch.UNKNOWN);
+            return completedFuture(LogMatch.UNKNOWN);
         } else if (part.state() == null || Lifecycle.mayHaveForeignRecords(part.state())) {
-            then.accept(LogMatch.NO_EVIDENCE);
+            return completedFuture(LogMatch.NO_EVIDENCE);
         } else if (SourceLoss.of(part.state()).isPresent()) {
-            then.accept(LogMatch.GONE);
-        } else {
-            probe.compare(id, log.endOffset(), outcome -> judge(id, outcome, then));
+            return completedFuture(LogMatch.GONE);
         }
+        return probe.compare(id, log.endOffset()).thenCompose(outcome -> judge(id, outcome));
     }
 
-    private void judge(MirrorPartition id, BatchProbe.Outcome outcome, Consumer<LogMatch> then) {
+    private CompletableFuture<LogMatch> judge(MirrorPartition id, BatchProbe.Outcome outcome) {
         if (outcome instanceof BatchProbe.Outcome.Compared compared) {
-            then.accept(
+            return completedFuture(
                     switch (compared.verdict()) {
                         case SAME -> LogMatch.SAME;
                         case OTHER -> LogMatch.DIFFERENT;
@@ -77,25 +72,16 @@ public record LogMatcher(
                     });
         } else if (outcome instanceof BatchProbe.Outcome.Beyond batch && batch.outOfRange()) {
             // The batch is either below the source's log start offset, or above the end of a shorter log.
-            source.offsets()
-                    .request(new OffsetLookup.Request(
-                            id.topic(),
-                            id.partition(),
-                            -1,
-                            response -> then.accept(
-                                    !response.ok()
-                                            ? LogMatch.UNKNOWN
-                                            : response.sourceStart() >= batch.next()
-                                                    ? LogMatch.NO_EVIDENCE
-                                                    : LogMatch.DIFFERENT)));
+            return source.offsets()
+                    .logStart(id.topic(), id.partition())
+                    .thenApply(response -> !response.ok()
+                            ? LogMatch.UNKNOWN
+                            : response.sourceStart() >= batch.next() ? LogMatch.NO_EVIDENCE : LogMatch.DIFFERENT);
         } else if (outcome instanceof BatchProbe.Outcome.None) {
-            then.accept(LogMatch.NO_EVIDENCE);
+            return completedFuture(LogMatch.NO_EVIDENCE);
         } else {
             // No fetcher follows the leader of a paused partition, so the next attempt needs new metadata.
-            source.sharedMetadata(
-                    List.of(id.topic()),
-                    metadata -> then.accept(LogMatch.UNKNOWN),
-                    failure -> then.accept(LogMatch.UNKNOWN));
+            return source.refresh(id.topic()).thenApply(refreshed -> LogMatch.UNKNOWN);
         }
     }
 }

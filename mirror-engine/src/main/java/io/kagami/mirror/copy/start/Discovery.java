@@ -1,5 +1,8 @@
 package io.kagami.mirror.copy.start;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.TopicOrigins;
@@ -9,6 +12,7 @@ import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.role.MetadataDiff;
 import io.kagami.mirror.core.role.MetadataDiff.Finding;
 import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
@@ -28,7 +32,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
@@ -103,31 +107,32 @@ public final class Discovery {
         }
         running = true;
         timer.cancel();
-        Consumer<Throwable> failed = failure -> {
+        mirror.whenDone(readTopics(), this::round, failure -> {
             running = false;
             failures++;
             mirror.meters().fetchError("METADATA");
             schedule(RetryPolicy.backoffMs(
                     failures, RETRY_INITIAL_MS, RETRY_MAX_MS, mirror.executor().jitter()));
-        };
+        });
+    }
+
+    private CompletableFuture<ClusterMetadata> readTopics() {
         List<String> expected = names();
         expected.addAll(mirror.config().includedNames());
-        Consumer<ClusterMetadata> complete = metadata -> {
-            listingFailure = null;
-            round(metadata);
-        };
-        if (!mirror.config().includesPatterns() && missing.isEmpty() && !watchesOtherSources()) {
-            source.metadata(expected, complete, failed);
-            return;
-        }
-        source.allTopics(expected, complete, failure -> {
-            if (failure instanceof UnusableListing) {
-                listingFailure = failure.getMessage();
-                source.metadata(expected, this::round, failed);
-            } else {
-                failed.accept(failure);
-            }
-        });
+        boolean lists = mirror.config().includesPatterns() || !missing.isEmpty() || watchesOtherSources();
+        return Stages.branch(
+                lists ? source.allTopics(expected) : source.metadata(expected),
+                metadata -> {
+                    listingFailure = null;
+                    return completedFuture(metadata);
+                },
+                failure -> {
+                    if (!lists || !(failure instanceof UnusableListing)) {
+                        return failedFuture(failure);
+                    }
+                    listingFailure = failure.getMessage();
+                    return source.metadata(expected);
+                });
     }
 
     /** Without {@code topics.include}, only a listing shows that another source's topic has the name of one of this source. */
@@ -240,7 +245,7 @@ public final class Discovery {
         if (act(findings, metadata, informed) || nothingVisible || (locals.isEmpty() && !unreadable.isEmpty())) {
             next = Math.min(next, CONFIRM_MS);
         }
-        source.mirrors().paths(reported -> {
+        mirror.whenDone(source.mirrors().paths(), reported -> {
             if (reported.ok() && !closed) {
                 checkLoops();
             }
@@ -302,7 +307,7 @@ public final class Discovery {
         if (blocked.isEmpty()) {
             report.run();
         } else {
-            source.mirrors().refresh(report);
+            mirror.whenDone(source.mirrors().refresh(), refreshed -> report.run());
         }
         applyIfSameTopic(identified, growing, metadata);
         boolean firstTime = !missing.keySet().containsAll(stillMissing.keySet());
@@ -311,7 +316,7 @@ public final class Discovery {
         starter.discovered().onRound(mirror.config().discovery(), fresh);
         if (!fresh.isEmpty() && !creating) {
             creating = true;
-            starter.startAll(fresh, metadata, Set.of(), this::onCreated);
+            mirror.whenDone(starter.startAll(fresh, metadata, Set.of()), this::onCreated);
         }
         return firstTime;
     }
@@ -339,7 +344,7 @@ public final class Discovery {
         growing.keySet().stream()
                 .filter(topic -> source.topicId(topic).equals(Uuid.ZERO_UUID))
                 .forEach(withoutId::add);
-        source.identity().confirm(withoutId, doubts -> {
+        mirror.whenDone(source.identity().confirm(withoutId), doubts -> {
             identified.keySet().removeAll(doubts.keySet());
             growing.keySet().removeAll(doubts.keySet());
             if (!closed) {
@@ -421,7 +426,7 @@ public final class Discovery {
         }
         stillMissing.put(topic, since);
         // A broker with stale metadata may omit partitions that their leaders still serve.
-        leaders.statuses(List.of(topic), statuses -> {
+        mirror.whenDone(leaders.statuses(List.of(topic)), statuses -> {
             long sinceMs = mirror.executor().nowMs() - (mirror.executor().elapsedMs() - since);
             if (statuses.all()
                     .noneMatch(part -> part.id().partition() >= first

@@ -1,5 +1,7 @@
 package io.kagami.mirror.copy.start;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.TopicOrigins;
@@ -8,6 +10,7 @@ import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.RejoinGate;
 import io.kagami.mirror.operation.TopicResults;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -29,7 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -47,15 +50,11 @@ public final class ExistingTopicCheck {
     private final ClusterMetadata.Topic topic;
     private final LocalTopic destination;
     private final Set<Permit> permits;
-    private final Consumer<TopicResult> done;
 
     /** See {@link PartitionLeaders#previewTruncation}. */
     public interface Previewer {
-        void preview(
-                LocalTopic topic,
-                Set<Permit> permits,
-                List<KnownCommon.Memory> sourceMemory,
-                Consumer<TruncationPreview> then);
+        CompletableFuture<TruncationPreview> preview(
+                LocalTopic topic, Set<Permit> permits, List<KnownCommon.Memory> sourceMemory);
     }
 
     ExistingTopicCheck(
@@ -66,8 +65,7 @@ public final class ExistingTopicCheck {
             RejoinGate rejoin,
             ClusterMetadata.Topic topic,
             LocalTopic destination,
-            Set<Permit> permits,
-            Consumer<TopicResult> done) {
+            Set<Permit> permits) {
         this.mirror = mirror;
         this.source = source;
         this.previewer = previewer;
@@ -76,33 +74,33 @@ public final class ExistingTopicCheck {
         this.topic = topic;
         this.destination = destination;
         this.permits = permits;
-        this.done = done;
     }
 
-    void begin() {
+    CompletableFuture<TopicResult> run() {
         if (!hasKnownId() && !mayHaveGainedId()) {
-            refuseId(null);
-            return;
+            return refuseId(null);
         }
         if (topic.partitions().size() < destination.partitions()) {
             Notice counts = StatusCode.PARTITIONS_REMOVED.of(topic.partitions().size(), destination.partitions());
-            done.accept(TopicResult.of(topic.name(), Errors.INVALID_REQUEST, counts));
-            return;
+            return completedFuture(TopicResult.of(topic.name(), Errors.INVALID_REQUEST, counts));
         }
-        source.mirrors().positions(List.of(destination.topicId()), response -> {
+        return source.mirrors().positions(List.of(destination.topicId())).thenCompose(response -> {
             Optional<Failure> loop = source.mirrors().loop(destination.name());
             if (!response.ok()) {
-                done.accept(new TopicResult(topic.name(), Errors.NETWORK_EXCEPTION.code(), response.failure()));
+                return completedFuture(
+                        new TopicResult(topic.name(), Errors.NETWORK_EXCEPTION.code(), response.failure()));
             } else if (loop.isPresent()) {
-                done.accept(TopicResult.of(
+                return completedFuture(TopicResult.of(
                         topic.name(), Errors.INVALID_REQUEST, loop.get().cause()));
             } else if (permits.contains(Permit.RECOPY) && hasKnownId()) {
-                adopt(TruncationPreview.NOTHING); // a recopy permits truncating everything
+                return adopt(TruncationPreview.NOTHING); // a recopy permits truncating everything
             } else {
                 List<KnownCommon.Memory> memory = IntStream.range(0, destination.partitions())
                         .mapToObj(partition -> response.memory(destination.topicId(), partition))
                         .toList();
-                previewer.preview(destination, permits, memory, hasKnownId() ? this::decide : this::identify);
+                return previewer
+                        .preview(destination, permits, memory)
+                        .thenCompose(hasKnownId() ? this::decide : this::identify);
             }
         });
     }
@@ -122,22 +120,22 @@ public final class ExistingTopicCheck {
         return hadNoId() && mirror.name().equals(destination.mirror());
     }
 
-    private void identify(TruncationPreview preview) {
+    private CompletableFuture<TopicResult> identify(TruncationPreview preview) {
         if (!mirror.cluster().supports(Feature.LAST_COPY)) {
-            refuseId("their records are compared only once all nodes are upgraded");
+            return refuseId("their records are compared only once all nodes are upgraded");
         } else if (!preview.problems().isEmpty()) {
-            decide(preview);
+            return decide(preview);
         } else if (preview.identity() == Identity.OTHER) {
-            refuseId("it lacks the last mirrored records");
+            return refuseId("it lacks the last mirrored records");
         } else if (preview.identity() == Identity.UNKNOWN) {
-            refuseId("no record shows that they are the same topic");
+            return refuseId("no record shows that they are the same topic");
         } else {
-            decide(permits.contains(Permit.RECOPY) ? TruncationPreview.NOTHING : preview);
+            return decide(permits.contains(Permit.RECOPY) ? TruncationPreview.NOTHING : preview);
         }
     }
 
     /** @param reason null if the IDs alone decide */
-    private void refuseId(String reason) {
+    private CompletableFuture<TopicResult> refuseId(String reason) {
         TopicOrigins origins = new TopicOrigins(mirror.cluster(), source.pinned());
         // The remedy for a different ID deletes the topic, which another source's applications may be using.
         Notice cause = origins.isOtherSource(destination.mirror())
@@ -145,7 +143,7 @@ public final class ExistingTopicCheck {
                 : StatusCode.TOPIC_ID_DIFFERS
                         .of(destination.topicId(), topic.topicId())
                         .with("reason", reason);
-        done.accept(TopicResult.of(topic.name(), Errors.INCONSISTENT_TOPIC_ID, cause));
+        return completedFuture(TopicResult.of(topic.name(), Errors.INCONSISTENT_TOPIC_ID, cause));
     }
 
     /** Describes the total, then the first few partitions. */
@@ -159,7 +157,7 @@ public final class ExistingTopicCheck {
                 + what + ": " + Texts.some(each);
     }
 
-    private void decide(TruncationPreview preview) {
+    private CompletableFuture<TopicResult> decide(TruncationPreview preview) {
         List<Notice> causes = new ArrayList<>();
         if (!preview.diverged().isEmpty()) {
             causes.add(StatusCode.START_WOULD_TRUNCATE.of(describe(preview.diverged(), "may not exist on the source")));
@@ -171,9 +169,9 @@ public final class ExistingTopicCheck {
             causes.add(StatusCode.START_NOT_COMPARED.of(String.join("; ", preview.problems())));
         }
         if (causes.isEmpty()) {
-            adopt(preview);
+            return adopt(preview);
         } else {
-            done.accept(TopicResult.of(topic.name(), Errors.INVALID_REQUEST, causes.toArray(Notice[]::new)));
+            return completedFuture(TopicResult.of(topic.name(), Errors.INVALID_REQUEST, causes.toArray(Notice[]::new)));
         }
     }
 
@@ -218,23 +216,22 @@ public final class ExistingTopicCheck {
         return notices;
     }
 
-    private void adopt(TruncationPreview preview) {
+    private CompletableFuture<TopicResult> adopt(TruncationPreview preview) {
         List<Range> permitted = preview.permitted();
-        Consumer<TopicResult> report = result -> done.accept(TopicResults.plus(result, notices(preview)));
+        Function<TopicResult, TopicResult> report = result -> TopicResults.plus(result, notices(preview));
         if (permits.contains(Permit.DRY_RUN)) {
             String loss = permits.contains(Permit.RECOPY)
                     ? "all its records would be truncated and copied again"
                     : permitted.isEmpty() ? "no record would be truncated" : describe(permitted, "would be truncated");
-            report.accept(
-                    new TopicResult(topic.name(), (short) 0, "the existing topic would become read-only; " + loss));
-            return;
+            return completedFuture(report.apply(
+                    new TopicResult(topic.name(), (short) 0, "the existing topic would become read-only; " + loss)));
         }
-        mirror.whenDone(
-                rejoin.pass(topic.name()).thenCompose(passed -> recordGaps(preview)),
-                recorded -> acls.afterRound(
-                        List.of(topic.name()),
-                        synced -> TopicLock.startWith(synced, mirror, topic.name(), report, this::store)),
-                failure -> done.accept(TopicResults.failed(topic.name(), failure)));
+        return Stages.branch(
+                mirror.flow().resume(rejoin.pass(topic.name()).thenCompose(passed -> recordGaps(preview))),
+                recorded -> acls.afterRound(List.of(topic.name()))
+                        .thenCompose(synced -> TopicLock.startWith(synced, mirror, topic.name(), this::store))
+                        .thenApply(report),
+                failure -> completedFuture(TopicResults.failed(topic.name(), failure)));
     }
 
     /** This precedes the start, whose truncation removes the evidence. A restore copies these partitions again instead. */
@@ -259,17 +256,17 @@ public final class ExistingTopicCheck {
                 .toArray(CompletableFuture<?>[]::new));
     }
 
-    private void store(Consumer<TopicResult> then) {
+    private CompletableFuture<TopicResult> store() {
         if (mirror.cluster()
                 .topic(topic.name())
                 .filter(now -> now.desiredIndex() > destination.desiredIndex())
                 .isPresent()) {
-            then.accept(TopicResults.superseded(topic.name()));
-            return;
+            return completedFuture(TopicResults.superseded(topic.name()));
         }
-        mirror.onLoop(
-                mirror.cluster().adoptMirrorTopic(mirror.name(), topic.name(), topic.topicId(), permits),
-                adopted -> then.accept(TopicResults.ok(topic.name())),
-                failure -> then.accept(TopicResults.failed(topic.name(), failure)));
+        return Stages.map(
+                mirror.flow()
+                        .on(mirror.cluster().adoptMirrorTopic(mirror.name(), topic.name(), topic.topicId(), permits)),
+                adopted -> TopicResults.ok(topic.name()),
+                failure -> TopicResults.failed(topic.name(), failure));
     }
 }

@@ -45,8 +45,8 @@ public final class LeftOutRanges {
                 .filter(topic -> storedValue(mirror, topic) != null)
                 .toList();
         if (!topics.isEmpty()) {
-            leaders.statuses(
-                    topics.stream().map(LocalTopic::name).toList(),
+            mirror.whenDone(
+                    leaders.statuses(topics.stream().map(LocalTopic::name).toList()),
                     statuses -> topics.forEach(topic -> store(mirror, topic, statuses.of(topic.name()))));
         }
     }

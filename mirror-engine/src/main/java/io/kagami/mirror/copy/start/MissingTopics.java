@@ -41,7 +41,7 @@ public final class MissingTopics {
 
     MissingTopics(MirrorContext mirror) {
         this.mirror = mirror;
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
     }
 
     /** As of the last listing of the source, so a topic may have been started since. */

@@ -5,6 +5,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.CommandResults;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.operation.TopicResults;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -64,8 +66,11 @@ public final class StartCommand implements Runnable, TopicStarter.Observer {
                 .filter(topic -> topic.role().isStopped())
                 .map(LocalTopic::name)
                 .collect(Collectors.toSet());
-        starter.start(
-                operation.request().selection(), this, results -> addDifferences(results, stopped), operation::fail);
+        mirror.whenDone(
+                starter.start(operation.request().selection(), this)
+                        .thenCompose(results -> addDifferences(results, stopped)),
+                this::finish,
+                operation::fail);
     }
 
     @Override
@@ -105,20 +110,20 @@ public final class StartCommand implements Runnable, TopicStarter.Observer {
     }
 
     /** Unlike a restore, a start keeps some of what applications did after the failover. */
-    private void addDifferences(List<TopicResult> results, Set<String> stopped) {
-        changes.groups(
-                results.stream()
+    private CompletableFuture<List<TopicResult>> addDifferences(List<TopicResult> results, Set<String> stopped) {
+        return Stages.map(
+                changes.groups(results.stream()
                         .filter(result -> result.errorCode() == 0)
                         .map(TopicResult::topic)
                         .filter(stopped::contains)
-                        .toList(),
-                byTopic -> finish(results.stream()
-                        .map(result -> withDifferences(result, byTopic.get(result.topic())))
                         .toList()),
+                byTopic -> results.stream()
+                        .map(result -> withDifferences(result, byTopic.get(result.topic())))
+                        .toList(),
                 failure -> {
                     operation.warn("offsets from after the failover may remain; the groups cannot be read: "
                             + Texts.reason(failure));
-                    finish(results);
+                    return results;
                 });
     }
 
@@ -163,17 +168,18 @@ public final class StartCommand implements Runnable, TopicStarter.Observer {
 
     private void finish(List<TopicResult> results) {
         warnOfRisks(results);
-        leaders.statuses(results.stream().map(TopicResult::topic).toList(), statuses -> {
-            for (TopicResult result : results) {
-                List<PartitionStatus> failed = statuses.of(result.topic()).stream()
-                        .filter(part -> part.phase() == Phase.FAILED)
-                        .toList();
-                operation.add(
-                        result.errorCode() != 0 || failed.isEmpty()
-                                ? result
-                                : CommandResults.refused(result.topic(), StatusCode.START_OF_FAILED, failed));
-            }
-            operation.finish();
-        });
+        mirror.whenDone(
+                leaders.statuses(results.stream().map(TopicResult::topic).toList()), statuses -> {
+                    for (TopicResult result : results) {
+                        List<PartitionStatus> failed = statuses.of(result.topic()).stream()
+                                .filter(part -> part.phase() == Phase.FAILED)
+                                .toList();
+                        operation.add(
+                                result.errorCode() != 0 || failed.isEmpty()
+                                        ? result
+                                        : CommandResults.refused(result.topic(), StatusCode.START_OF_FAILED, failed));
+                    }
+                    operation.finish();
+                });
     }
 }

@@ -1,5 +1,7 @@
 package io.kagami.mirror.copy.start;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.copy.start.core.DiscoveredTopics;
 import io.kagami.mirror.core.EpochFence;
@@ -9,6 +11,7 @@ import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.Verdict;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.RejoinGate;
 import io.kagami.mirror.operation.TopicResults;
 import io.kagami.mirror.operation.TopicSelection;
@@ -34,7 +37,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
@@ -103,29 +106,23 @@ public final class TopicStarter {
     }
 
     /** The start command. */
-    void start(TopicRequest request, Observer observer, Consumer<List<TopicResult>> done, Consumer<Throwable> failed) {
-        source.topicsFor(
-                request.topics(),
-                metadata -> source.mirrors().refresh(() -> {
+    CompletableFuture<List<TopicResult>> start(TopicRequest request, Observer observer) {
+        return source.topicsFor(request.topics())
+                .thenCompose(metadata -> source.mirrors().refresh().thenCompose(refreshed -> {
                     List<TopicResult> refused = new ArrayList<>();
-                    List<String> names;
-                    try {
-                        names = new ArrayList<>(resolve(request.topics(), request.exclude(), metadata, refused));
-                    } catch (Refused e) {
-                        failed.accept(e);
-                        return;
-                    }
+                    List<String> names =
+                            new ArrayList<>(resolve(request.topics(), request.exclude(), metadata, refused));
                     List<String> copies = ownCopies(names, request.topics());
                     names.removeAll(Set.copyOf(copies));
                     observer.onOwnCopies(copies);
                     observer.onSelected(names.size());
-                    startAll(names, metadata, request.permits(), observer, results -> {
-                        List<TopicResult> all = new ArrayList<>(results);
-                        all.addAll(refused);
-                        done.accept(all);
-                    });
-                }),
-                failed);
+                    return startAll(names, metadata, request.permits(), observer)
+                            .thenApply(results -> concat(results, refused));
+                }));
+    }
+
+    private static List<TopicResult> concat(List<TopicResult> first, List<TopicResult> second) {
+        return Stream.concat(first.stream(), second.stream()).toList();
     }
 
     /** The topics that a pattern skips. A start that selects nothing else is a premature failback, and is left to be refused. */
@@ -138,32 +135,19 @@ public final class TopicStarter {
     }
 
     /** As {@link #start}, but no name is taken for a pattern. */
-    public void startNamed(
-            List<String> topics,
-            Set<Permit> permits,
-            Observer observer,
-            Consumer<List<TopicResult>> done,
-            Consumer<Throwable> failed) {
+    public CompletableFuture<List<TopicResult>> startNamed(
+            List<String> topics, Set<Permit> permits, Observer observer) {
         if (topics.isEmpty()) {
-            done.accept(List.of());
-            return;
+            return completedFuture(List.of());
         }
-        source.metadata(
-                topics,
-                metadata -> {
-                    List<TopicResult> refused = new ArrayList<>();
-                    Set<String> names = new LinkedHashSet<>();
-                    TopicSelector any = TopicSelector.of(List.of(), List.of());
-                    topics.forEach(topic -> startByName(topic, any, metadata, names, refused));
-                    startAll(
-                            List.copyOf(names),
-                            metadata,
-                            permits,
-                            observer,
-                            results -> done.accept(Stream.concat(results.stream(), refused.stream())
-                                    .toList()));
-                },
-                failed);
+        return source.metadata(topics).thenCompose(metadata -> {
+            List<TopicResult> refused = new ArrayList<>();
+            Set<String> names = new LinkedHashSet<>();
+            TopicSelector any = TopicSelector.of(List.of(), List.of());
+            topics.forEach(topic -> startByName(topic, any, metadata, names, refused));
+            return startAll(List.copyOf(names), metadata, permits, observer)
+                    .thenApply(results -> concat(results, refused));
+        });
     }
 
     /** The source topics that the words select. Words that select nothing are added to {@code refused}. */
@@ -238,23 +222,18 @@ public final class TopicStarter {
         return local.isEmpty() || !local.get().role().isStopped();
     }
 
-    /** Starts the topics, a few at a time; {@code done} gets one result each. */
-    public void startAll(
-            List<String> names, ClusterMetadata metadata, Set<Permit> permits, Consumer<List<TopicResult>> done) {
-        startAll(names, metadata, permits, new Observer() {}, done);
+    /** Starts the topics, a few at a time, and completes with one result each. */
+    public CompletableFuture<List<TopicResult>> startAll(
+            List<String> names, ClusterMetadata metadata, Set<Permit> permits) {
+        return startAll(names, metadata, permits, new Observer() {});
     }
 
-    private void startAll(
-            List<String> names,
-            ClusterMetadata metadata,
-            Set<Permit> permits,
-            Observer observer,
-            Consumer<List<TopicResult>> done) {
+    private CompletableFuture<List<TopicResult>> startAll(
+            List<String> names, ClusterMetadata metadata, Set<Permit> permits, Observer observer) {
         if (names.isEmpty()) {
-            done.accept(List.of());
-            return;
+            return completedFuture(List.of());
         }
-        source.mirrors().paths(reported -> {
+        return source.mirrors().paths().thenCompose(reported -> {
             List<TopicResult> refused = new ArrayList<>();
             List<String> clear = new ArrayList<>();
             for (String name : names) {
@@ -271,13 +250,9 @@ public final class TopicStarter {
                     clear.add(name);
                 }
             }
-            syncAcls(
-                    clear,
-                    permits.contains(Permit.DRY_RUN) ? AclGate.NONE : acls,
-                    gate -> startClear(clear, new Start(metadata, permits, gate, observer), results -> {
-                        refused.addAll(results);
-                        done.accept(refused);
-                    }));
+            return syncAcls(clear, permits.contains(Permit.DRY_RUN) ? AclGate.NONE : acls)
+                    .thenCompose(gate -> startClear(clear, new Start(metadata, permits, gate, observer)))
+                    .thenApply(results -> concat(refused, results));
         });
     }
 
@@ -285,49 +260,34 @@ public final class TopicStarter {
      * One round serves all new topics. An existing topic has its own after its check, because a refused start must leave its ACLs alone. So does
      * one that is deleted in the meantime, and then created.
      *
-     * @param then gets a gate that runs no second round for the new topics
+     * @return a gate that runs no second round for the new topics
      */
-    private void syncAcls(List<String> names, AclGate gate, Consumer<AclGate> then) {
+    private CompletableFuture<AclGate> syncAcls(List<String> names, AclGate gate) {
         Set<String> absent = names.stream()
                 .filter(name -> mirror.cluster().topic(name).isEmpty())
                 .collect(Collectors.toSet());
-        if (absent.isEmpty()) {
-            then.accept(gate);
-            return;
-        }
-        gate.afterRound(
-                absent,
-                succeeded -> then.accept((topics, synced) -> {
-                    if (absent.containsAll(topics)) {
-                        synced.accept(succeeded);
-                    } else {
-                        gate.afterRound(topics, synced);
-                    }
-                }));
+        return absent.isEmpty()
+                ? completedFuture(gate)
+                : gate.afterRound(absent)
+                        .thenApply(synced -> topics ->
+                                absent.containsAll(topics) ? completedFuture(synced) : gate.afterRound(topics));
     }
 
-    private void startClear(List<String> names, Start start, Consumer<List<TopicResult>> done) {
-        if (names.isEmpty()) {
-            done.accept(List.of());
-            return;
+    private CompletableFuture<List<TopicResult>> startClear(List<String> names, Start start) {
+        if (names.size() <= LARGE_START_TOPICS) {
+            return names.isEmpty() ? completedFuture(List.of()) : startBatch(names, start);
         }
-        if (names.size() > LARGE_START_TOPICS) {
-            List<String> rest = names.subList(TOPICS_FIRST, names.size());
-            startBatch(
-                    names.subList(0, TOPICS_FIRST),
-                    start,
-                    first -> startBatch(
-                            rest,
-                            start,
-                            others -> done.accept(Stream.concat(first.stream(), others.stream())
-                                    .toList())));
-        } else {
-            startBatch(names, start, done);
-        }
+        return startBatch(names.subList(0, TOPICS_FIRST), start)
+                .thenCompose(first -> startBatch(names.subList(TOPICS_FIRST, names.size()), start)
+                        .thenApply(others -> concat(first, others)));
     }
 
-    private void startBatch(List<String> names, Start start, Consumer<List<TopicResult>> done) {
-        overrides.read(names, byTopic -> new Batch(names, start, byTopic, done).more());
+    private CompletableFuture<List<TopicResult>> startBatch(List<String> names, Start start) {
+        return overrides.read(names).thenCompose(byTopic -> {
+            Batch batch = new Batch(names, start, byTopic);
+            batch.more();
+            return batch.done;
+        });
     }
 
     /** Starts about {@link #PARTITIONS_AT_ONCE} partitions concurrently. */
@@ -335,21 +295,16 @@ public final class TopicStarter {
         private final Deque<String> left;
         private final Start start;
         private final Map<String, TopicOverrides.Initial> configs;
-        private final Consumer<List<TopicResult>> done;
+        private final CompletableFuture<List<TopicResult>> done = new CompletableFuture<>();
         private final List<TopicResult> results = new ArrayList<>();
         private final int all;
         private int runningPartitions;
 
-        Batch(
-                List<String> names,
-                Start start,
-                Map<String, TopicOverrides.Initial> configs,
-                Consumer<List<TopicResult>> done) {
+        Batch(List<String> names, Start start, Map<String, TopicOverrides.Initial> configs) {
             this.left = new ArrayDeque<>(names);
             this.all = names.size();
             this.start = start;
             this.configs = configs;
-            this.done = done;
         }
 
         void more() {
@@ -363,10 +318,11 @@ public final class TopicStarter {
                 int weight = weight(name);
                 runningPartitions += weight;
                 mirror.executor()
-                        .post(() -> startOne(
-                                start.metadata().topics().get(name),
-                                configs.get(name).overrides(),
-                                start,
+                        .post(() -> mirror.whenDone(
+                                startOne(
+                                        start.metadata().topics().get(name),
+                                        configs.get(name).overrides(),
+                                        start),
                                 result -> finished(result, weight)));
             }
         }
@@ -393,34 +349,31 @@ public final class TopicStarter {
             runningPartitions -= weight;
             start.observer().onTopicDone(results.get(results.size() - 1));
             if (results.size() == all) {
-                done.accept(results);
+                done.complete(results);
             } else {
                 more();
             }
         }
     }
 
-    private void startOne(
-            ClusterMetadata.Topic topic, Map<String, String> configs, Start start, Consumer<TopicResult> done) {
+    private CompletableFuture<TopicResult> startOne(
+            ClusterMetadata.Topic topic, Map<String, String> configs, Start start) {
         Optional<TopicResult> skipped = start.observer().skip(topic.name());
         if (skipped.isPresent()) {
-            done.accept(skipped.get());
-            return;
+            return completedFuture(skipped.get());
         }
         Set<Permit> permits = start.permits();
         Optional<LocalTopic> local = mirror.cluster().topic(topic.name());
         if (local.isEmpty()) {
-            starts.resolve(topic, configs, done, (all, then) -> create(topic, all, start, then));
-            return;
+            return starts.resolve(topic, configs, all -> create(topic, all, start));
         }
         LocalTopic destination = local.get();
         Verdict verdict = mirror.decide(destination, Command.START);
         if (verdict.isRefused()) {
-            done.accept(TopicResults.refused(topic.name(), verdict.cause()));
-            return;
+            return completedFuture(TopicResults.refused(topic.name(), verdict.cause()));
         }
         if (verdict.isUnchanged()) {
-            done.accept(
+            return completedFuture(
                     permits.contains(Permit.RECOPY)
                             ? TopicResults.invalidState(
                                     topic.name(), StatusCode.ALREADY_MIRRORED.of(mirror.name(), topic.name()))
@@ -428,65 +381,59 @@ public final class TopicStarter {
                                     topic.name(),
                                     (short) 0,
                                     permits.contains(Permit.DRY_RUN) ? "the topic is already mirrored" : null));
-            return;
         }
         Optional<Notice> push = mirror.cluster().operations().of(mirror.name()).stream()
                 .filter(operation -> operation.startsPushOf(topic.name()))
                 .map(operation -> StatusCode.PUSH_STARTING.of(operation.status().id()))
                 .findFirst();
         if (push.isPresent()) {
-            done.accept(TopicResults.refused(topic.name(), push.get()));
-            return;
+            return completedFuture(TopicResults.refused(topic.name(), push.get()));
         }
         // A repeated command can race with its first operation, which a new coordinator has resumed.
-        Consumer<TopicResult> checked = result -> done.accept(
-                result.errorCode() != 0 && startedMeanwhile(topic, permits) ? TopicResults.ok(topic.name()) : result);
-        new ExistingTopicCheck(mirror, source, previewer, acls, rejoin, topic, destination, permits, checked).begin();
+        return new ExistingTopicCheck(mirror, source, previewer, acls, rejoin, topic, destination, permits)
+                .run()
+                .thenApply(result -> result.errorCode() != 0 && startedMeanwhile(topic, permits)
+                        ? TopicResults.ok(topic.name())
+                        : result);
     }
 
-    private void create(
-            ClusterMetadata.Topic topic, Map<String, String> configs, Start start, Consumer<TopicResult> done) {
+    private CompletableFuture<TopicResult> create(
+            ClusterMetadata.Topic topic, Map<String, String> configs, Start start) {
         Map<Integer, Integer> epochs = new HashMap<>();
         for (PartitionInfo info : topic.partitions()) {
             Notice refusal = EpochFence.refusal(info.leaderEpoch());
             if (refusal != null) {
-                done.accept(TopicResult.of(topic.name(), Errors.INVALID_REQUEST, refusal));
-                return;
+                return completedFuture(TopicResult.of(topic.name(), Errors.INVALID_REQUEST, refusal));
             }
             epochs.put(info.partition(), EpochFence.initial(info.leaderEpoch()));
         }
         Optional<Refused> problem = mirror.cluster().creationProblem(topic.name(), epochs.size());
         if (problem.isPresent() && !startedMeanwhile(topic, Set.of())) {
-            done.accept(TopicResults.failed(topic.name(), problem.get()));
-            return;
+            return completedFuture(TopicResults.failed(topic.name(), problem.get()));
         }
         if (start.permits().contains(Permit.DRY_RUN)) {
-            done.accept(new TopicResult(
+            return completedFuture(new TopicResult(
                     topic.name(),
                     (short) 0,
                     "would be created with " + epochs.size() + (epochs.size() == 1 ? " partition" : " partitions")
                             + (configs.isEmpty() ? "" : " and the configs " + configs)));
-            return;
         }
-        start.acls()
-                .afterRound(
-                        List.of(topic.name()),
-                        synced -> TopicLock.startWith(
-                                synced, mirror, topic.name(), done, then -> store(topic, epochs, configs, then)));
+        return start.acls()
+                .afterRound(List.of(topic.name()))
+                .thenCompose(synced ->
+                        TopicLock.startWith(synced, mirror, topic.name(), () -> store(topic, epochs, configs)));
     }
 
-    private void store(
-            ClusterMetadata.Topic topic,
-            Map<Integer, Integer> epochs,
-            Map<String, String> configs,
-            Consumer<TopicResult> done) {
-        mirror.onLoop(
-                mirror.cluster().createMirrorTopic(mirror.name(), topic.name(), topic.topicId(), epochs, configs),
-                created -> done.accept(TopicResults.ok(topic.name())),
-                failure -> done.accept(
-                        startedMeanwhile(topic, Set.of())
-                                ? TopicResults.ok(topic.name())
-                                : TopicResults.failed(topic.name(), failure)));
+    private CompletableFuture<TopicResult> store(
+            ClusterMetadata.Topic topic, Map<Integer, Integer> epochs, Map<String, String> configs) {
+        return Stages.map(
+                mirror.flow()
+                        .on(mirror.cluster()
+                                .createMirrorTopic(mirror.name(), topic.name(), topic.topicId(), epochs, configs)),
+                created -> TopicResults.ok(topic.name()),
+                failure -> startedMeanwhile(topic, Set.of())
+                        ? TopicResults.ok(topic.name())
+                        : TopicResults.failed(topic.name(), failure));
     }
 
     /** Discovery and a start command may race to create a topic; both then succeed. */

@@ -9,7 +9,6 @@ import io.kagami.mirror.cut.coordinator.core.BookmarkReplay;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.source.SourceLogs;
-import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.admin.OffsetQuery;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.status.StatusCode;
@@ -59,7 +58,7 @@ final class BookmarkReader {
                 .exceptionally(failure -> {
                     LOG.atInfo()
                             .addKeyValue("mirror", mirror.name())
-                            .addKeyValue("reason", Texts.reason(Causes.of(failure)))
+                            .addKeyValue("reason", Texts.reason(failure))
                             .log(
                                     "The commits since the stored cut cannot be read; the next cut waits for open transactions");
                     return null;

@@ -5,7 +5,6 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -68,7 +67,7 @@ public final class ConsistentCuts {
         this.mirror = mirror;
         this.source = source;
         this.syncs = syncs;
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
         this.stored = new StoredCut(mirror);
         this.selection = new CutSelection(mirror, stored, hasReceipt);
         this.keeper = new CutKeeper(mirror, source, leaders, syncs, selection, this::isInUse, discover);
@@ -77,7 +76,7 @@ public final class ConsistentCuts {
                 selection,
                 (logs, last, record) ->
                         syncs.resetToCut(stored.groups(), selection::isNew).run(logs, last, record),
-                this::clamp,
+                syncs::clampOffsets,
                 leaders::statuses);
     }
 
@@ -234,12 +233,13 @@ public final class ConsistentCuts {
     /** See {@link CoordinatorCalls#beforeWritable}. Without a cut, the offsets are only clamped, as in any other stop. */
     public CompletionStage<Void> beforeWritable(List<FinalLog> logs) {
         if (!mirror.config().keepsCut() && !selection.awaitsReceipts()) {
-            return clamp(logs);
+            return syncs.clampOffsets(logs);
         }
         return stored.settle().thenCompose(settled -> {
             Map<Boolean, List<FinalLog>> atCut =
                     logs.stream().collect(Collectors.partitioningBy(log -> isStoppingAtCut(log.id())));
-            CompletableFuture<Void> others = leaveCut(atCut.get(false)).thenCompose(left -> clamp(atCut.get(false)));
+            CompletableFuture<Void> others =
+                    leaveCut(atCut.get(false)).thenCompose(left -> syncs.clampOffsets(atCut.get(false)));
             return atCut.get(true).isEmpty() ? others : CompletableFuture.allOf(others, release.await(atCut.get(true)));
         });
     }
@@ -263,10 +263,6 @@ public final class ConsistentCuts {
                 .map(id ->
                         onMissed(StatusCode.CUT_TOPICS_STOPPED.of(id.topic())).thenCompose(noted -> keeper.onSpent(id)))
                 .orElseGet(() -> CompletableFuture.completedFuture(null)));
-    }
-
-    private CompletableFuture<Void> clamp(List<FinalLog> logs) {
-        return Stages.of(done -> syncs.clampOffsets(logs, () -> done.complete(null)));
     }
 
     /** Completes when {@link #reached} and {@link #differences} can tell how the stops of these topics have ended. */

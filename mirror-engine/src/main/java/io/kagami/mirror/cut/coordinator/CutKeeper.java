@@ -6,11 +6,13 @@ import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.cut.coordinator.KeeperState.Invalid;
+import io.kagami.mirror.cut.coordinator.KeeperState.Outdated;
+import io.kagami.mirror.cut.coordinator.KeeperState.Tracking;
 import io.kagami.mirror.cut.coordinator.core.ProvenCut;
 import io.kagami.mirror.cut.core.CutHold;
 import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.loop.Halt;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.TopicResults;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -53,7 +55,7 @@ final class CutKeeper {
     private static final int PARTITIONS_PER_MS = 4;
 
     private static final int EARLY_ROUNDS = 4;
-    /** An assumption about a log ends sooner with more barriers. So many rounds follow in quick succession. */
+    /** An {@code Assumption} becomes true sooner with more barriers, so this many rounds follow after a short pause. */
     private static final int HURRIED_ROUNDS = 24;
 
     private static final int ROUNDS_PER_HOLD = 4;
@@ -79,13 +81,7 @@ final class CutKeeper {
     private final BooleanSupplier inUse;
     private final Runnable discover;
 
-    private CutSession session;
-    /** Whether the stored cut is the session's previous one, so that its changes suffice. */
-    private boolean continued;
-    /** Whether the stored cut must be deleted, and the session ended. */
-    private boolean invalid;
-    /** Whether the session must end without storing another cut. */
-    private boolean outdated;
+    private KeeperState state = KeeperState.IDLE;
     /** Whether a round has failed since the last cut. The next session then relies on nothing that is stored. */
     private boolean distrusted;
     /** How far the log start offsets may follow the source's. */
@@ -180,31 +176,33 @@ final class CutKeeper {
         if (spent && selection.isDivided()) {
             return selection.renew();
         }
-        if (invalid || ((topics.isEmpty() || forwarded.isPresent() || spent) && !stored.isEmpty())) {
+        if (isInvalid() || ((topics.isEmpty() || forwarded.isPresent() || spent) && !stored.isEmpty())) {
             endSession();
-            return stored.delete(() -> !inUse.getAsBoolean()).thenAccept(deleted -> invalid &= !deleted);
+            return stored.delete(() -> !inUse.getAsBoolean())
+                    .thenAccept(deleted -> state = deleted ? state.valid() : state);
         }
         if (topics.isEmpty() || forwarded.isPresent() || !mirror.cluster().supports(Feature.FAILOVER_OPTIONS)) {
             endSession();
             halted = topics.isEmpty() ? null : forwarded.orElseGet(StatusCode.CUT_NEEDS_UPGRADE::of);
             return CompletableFuture.completedFuture(null);
         }
-        if (outdated
-                || (session != null
-                        && !session.groupFilter()
+        CutSession current = state.session();
+        if (state instanceof Outdated
+                || (current != null
+                        && !current.groupFilter()
                                 .equals(groupFilter(mirror.config().filters())))) {
             endSession();
-            outdated = false;
+            state = KeeperState.IDLE;
         }
         List<String> copies = topics.stream()
                 .map(LocalTopic::name)
                 .filter(source.mirrors()::isCopy)
                 .toList();
         if (!copies.isEmpty()) {
-            invalid = !stored.isEmpty();
+            invalidateIf(!stored.isEmpty());
             throw new Halt(StatusCode.CUT_SOURCE_IS_MIRROR.of(Texts.named(copies, Printable::of)));
         }
-        return session == null ? start() : advance(session, topics);
+        return state instanceof Tracking tracking ? advance(tracking.session(), topics) : start();
     }
 
     static Optional<Notice> forwarded(List<LocalTopic> topics) {
@@ -216,13 +214,14 @@ final class CutKeeper {
     }
 
     private CompletableFuture<?> start() {
-        return Stages.<Void>of(done -> source.mirrors().refresh(() -> done.complete(null)))
+        return source.mirrors()
+                .refresh()
                 .thenCompose(refreshed -> CutMembers.read(mirror, source, stored))
                 .thenCompose(members -> {
                     CutSession next = new CutSession(mirror, source, leaders, syncs, members, () -> sendHolds(false));
                     return next.start(distrusted ? null : stored).whenComplete((done, failure) -> {
                         partitions = next.partitions();
-                        session = next;
+                        state = state.with(next);
                         if (failure != null) {
                             endSession();
                         } else if (halted != null
@@ -245,9 +244,9 @@ final class CutKeeper {
         return current.round(isHurried(), this::onTruncations)
                 .exceptionallyCompose(failure -> {
                     // The tracker may have taken only part of its input.
-                    invalid |= Causes.of(failure) instanceof Halt halt
+                    invalidateIf(Causes.of(failure) instanceof Halt halt
                             && halt.notice().is(StatusCode.CUT_MISMATCH)
-                            && current.tracker().counts();
+                            && current.tracker().counts());
                     distrusted = true;
                     endSession();
                     return CompletableFuture.failedFuture(failure);
@@ -276,29 +275,28 @@ final class CutKeeper {
 
     private void onTruncations(MirrorPartition id, Cuts truncations) {
         if (stored.partition(id).filter(cut -> !cut.survives(truncations)).isPresent()) {
-            invalid = true;
+            state = state.invalid();
             lost = StatusCode.CUT_LOG_TRUNCATED.of(id);
         }
     }
 
     private CompletableFuture<Void> store(CutSession current) {
         // A start or a restore changes its topics one by one, and the session may have begun between two of them.
-        outdated |= stored.header().isEmpty() && current.members().hasLateTopics();
-        boolean whole = !continued;
+        outdateIf(stored.header().isEmpty() && current.members().hasLateTopics());
+        boolean whole = !(state instanceof Tracking tracking && tracking.continued());
         ToLongFunction<PartitionName> starts = current.tracker().sourceStarts();
-        Optional<ProvenCut> cut =
-                invalid || outdated ? Optional.empty() : current.tracker().takeCut(whole);
+        Optional<ProvenCut> cut = state instanceof Tracking ? current.tracker().takeCut(whole) : Optional.empty();
         if (cut.isEmpty()) {
             sourceStarts = stored.header().isEmpty() ? starts : sourceStarts;
             return CompletableFuture.completedFuture(null);
         }
-        continued = false;
+        state = state.withContinued(false);
         Set<String> topicsBefore = stored.topics().keySet();
         long inputsBefore = stored.inputAdditions();
         return stored.replace(
                         cut.get(), current.members().scope(), current.groupFilter(), whole, () -> !inUse.getAsBoolean())
                 .thenAccept(written -> {
-                    continued = written;
+                    state = state.withContinued(written);
                     if (written) {
                         sourceStarts = starts;
                         halted = null;
@@ -322,6 +320,7 @@ final class CutKeeper {
 
     /** Returns the time between the start of this round and that of the next. A cut that is nearly current does not wait for a long round. */
     private long onSuccess() {
+        CutSession session = state.session();
         roundsBehind = session == null || session.tracker().isCurrent() ? 0 : roundsBehind + 1;
         roundsAssuming = session != null && session.tracker().awaitsAssumption() ? roundsAssuming + 1 : 0;
         if (isHurried()) {
@@ -336,7 +335,7 @@ final class CutKeeper {
 
     /** As {@link #onSuccess}. */
     private long onFailure(Throwable failure) {
-        if (outdated) {
+        if (state.valid() instanceof Outdated) {
             return ROUND_MS;
         }
         if (!(failure instanceof Halt halt)) {
@@ -354,7 +353,7 @@ final class CutKeeper {
         if (halted.is(StatusCode.CUT_WAITS_FOR_TOPICS)) {
             discover(2 * ROUND_MS);
         }
-        return !invalid && BLOCKS.stream().anyMatch(halted::is) ? Math.max(BLOCKED_MS, 10 * roundMs()) : roundMs();
+        return !isInvalid() && BLOCKS.stream().anyMatch(halted::is) ? Math.max(BLOCKED_MS, 10 * roundMs()) : roundMs();
     }
 
     /** Returns false during the pause after the previous discovery. */
@@ -368,6 +367,7 @@ final class CutKeeper {
     }
 
     private void endSession() {
+        CutSession session = state.session();
         if (session != null) {
             session.close();
             // The function would keep the tracker in memory.
@@ -376,9 +376,16 @@ final class CutKeeper {
                     .forEach(at -> starts.put(at, sourceStarts.applyAsLong(at))));
             sourceStarts = at -> starts.getOrDefault(at, 0L);
         }
-        session = null;
-        continued = false;
+        state = state.with(null);
         failed = null;
+    }
+
+    private void invalidateIf(boolean unusable) {
+        state = unusable ? state.invalid() : state;
+    }
+
+    private void outdateIf(boolean changed) {
+        state = changed ? state.outdated() : state;
     }
 
     /** Has a timer of its own, because a round can wait long for the source. A broker that has restarted cleans nothing before it is told. */
@@ -390,7 +397,7 @@ final class CutKeeper {
         }
         stalledMs += source.isReachable() && !inUse.getAsBoolean() ? nowMs - previousMs : 0;
         boolean expired = stalledMs >= mirror.config().cutStallMs();
-        invalid |= expired;
+        invalidateIf(expired);
         if (stored.isLoaded()) {
             boolean releases = expired && stored.isEmpty();
             stalledMs = releases ? 0 : stalledMs;
@@ -413,6 +420,7 @@ final class CutKeeper {
 
     /** Before the first cut, no deletion may overtake the scans, and compaction stays where the session began. */
     private Map<Uuid, List<CutHold>> holds(boolean releasesStarts) {
+        CutSession session = state.session();
         Map<Uuid, List<CutHold>> holds = new HashMap<>();
         for (CutScope.Topic topic : session == null
                 ? List.<CutScope.Topic>of()
@@ -449,30 +457,32 @@ final class CutKeeper {
 
     /** Ends the session if it has passed the offset, and deletes the stored cut if that includes it. */
     CompletableFuture<Void> beforePadding(MirrorPartition id, long offset) {
-        outdated |= session == null || !session.beforePadding(id, offset);
+        CutSession session = state.session();
+        outdateIf(session == null || !session.beforePadding(id, offset));
         return beforeChange(id, cut -> cut.endOffset() > offset, StatusCode.CUT_LOG_TRUNCATED);
     }
 
     /** Ends the session, and deletes the stored cut if it includes records of the partition. */
     CompletableFuture<Void> beforeRepair(MirrorPartition id) {
-        outdated = true;
+        state = state.outdated();
         return beforeChange(id, cut -> cut.endOffset() > 0, StatusCode.CUT_LOG_REPAIRED);
     }
 
     /** Ends the session and deletes the stored cut, because the partition was stopped with a commit that the cut drops. */
     CompletableFuture<Void> onSpent(MirrorPartition id) {
-        outdated = true;
+        state = state.outdated();
         return beforeChange(id, cut -> true, StatusCode.CUT_TOPICS_STOPPED);
     }
 
     /** Takes a topic that is about to be mirrored again out of the session and the stored cut, which lack all that happened since its stop. */
     CompletableFuture<Void> forget(LocalTopic topic) {
-        outdated |= session == null || session.members().contains(topic.name());
+        CutSession session = state.session();
+        outdateIf(session == null || session.members().contains(topic.name()));
         return selection.renew().thenCompose(settled -> {
             if (!stored.topics().containsKey(topic.name()) && !(topic.role().isStopped() && stored.isNew(topic))) {
                 return CompletableFuture.completedFuture(null);
             }
-            outdated = true;
+            state = state.outdated();
             return stored.remove(topic.name(), () -> !inUse.getAsBoolean()).thenAccept(removed -> {
                 if (!removed) {
                     throw usedByFailover();
@@ -502,31 +512,34 @@ final class CutKeeper {
 
     /** Whether the stored cut is about to be deleted. */
     boolean isInvalid() {
-        return invalid;
+        return state instanceof Invalid;
     }
 
     /** Why the cut does not advance, if that is known. */
     Optional<Notice> obstacle() {
         // An outage is not why there is no cut, because a stored one would survive it.
         Notice cause = source.isReachable() ? failed : lost;
-        return Optional.ofNullable(halted).or(() -> Optional.ofNullable(cause)).or(() -> Optional.ofNullable(session)
-                .flatMap(CutSession::obstacle));
+        return Optional.ofNullable(halted)
+                .or(() -> Optional.ofNullable(cause))
+                .or(() -> Optional.ofNullable(state.session()).flatMap(CutSession::obstacle));
     }
 
     /** Whether the session has found the topic deleted or recreated on the source. */
     boolean isGone(String topic) {
+        CutSession session = state.session();
         return session != null && session.members().isGone(topic);
     }
 
     /** Includes the transactions that the session has seen since the stored cut. */
     boolean isTransactional(String topic) {
+        CutSession session = state.session();
         return stored.isTransactional(topic)
                 || (session != null && session.tracker().topics().hasTransactions(topic));
     }
 
     /** Why these topics have not entered the cut, if that is known. */
     Optional<Notice> entryObstacle(List<String> topics) {
-        return Optional.ofNullable(session)
+        return Optional.ofNullable(state.session())
                 .flatMap(current -> current.entryObstacle(topics))
                 .or(this::obstacle);
     }

@@ -10,7 +10,6 @@ import io.kagami.mirror.cut.coordinator.core.TrackedTopics;
 import io.kagami.mirror.cut.core.TopicStanding;
 import io.kagami.mirror.cut.core.TopicStanding.Place;
 import io.kagami.mirror.loop.Halt;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
@@ -18,7 +17,6 @@ import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.source.TopicListing;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.status.StatusCode;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -116,7 +114,7 @@ final class CutMembers {
     /** Creates a tracker for the mirrored topics. It fails with a {@link Halt} if no cut can be kept. */
     static CompletableFuture<CutMembers> read(MirrorContext mirror, SourceCluster source, StoredCut stored) {
         List<LocalTopic> topics = CutScope.mirrored(mirror);
-        return metadata(source, names(topics, Set.of()))
+        return source.metadata(names(topics, Set.of()))
                 .thenApply(metadata -> new CutMembers(mirror, source, stored, topics, metadata));
     }
 
@@ -134,10 +132,6 @@ final class CutMembers {
         topics.forEach(topic -> names.add(topic.name()));
         names.addAll(List.of(InternalRecords.OFFSETS_TOPIC, InternalRecords.TRANSACTIONS_TOPIC));
         return names;
-    }
-
-    private static CompletableFuture<ClusterMetadata> metadata(SourceCluster source, Collection<String> names) {
-        return Stages.of(result -> source.metadata(names, result::complete, result::completeExceptionally));
     }
 
     private static boolean lacks(ClusterMetadata metadata, String name) {
@@ -211,7 +205,7 @@ final class CutMembers {
 
     /** Must be called once the start of the tail is fixed, and before it is read. What the source lacks now has all its commits in the tail. */
     CompletableFuture<?> onTailFound() {
-        return metadata(source, names(locals, Set.of())).thenCompose(metadata -> {
+        return source.metadata(names(locals, Set.of())).thenCompose(metadata -> {
             for (LocalTopic topic : locals) {
                 if (!tracked.isOutside(topic.name()) && hasGrown(topic)) {
                     throw new Halt(StatusCode.CUT_WAITS_FOR_TOPICS.of(topic.name() + "-" + topic.partitions()));
@@ -244,7 +238,7 @@ final class CutMembers {
         List<LocalTopic> topics = CutScope.mirrored(mirror);
         Set<String> others = absentTopics();
         others.addAll(missed.keySet());
-        return metadata(source, names(topics, others)).thenCompose(metadata -> {
+        return source.metadata(names(topics, others)).thenCompose(metadata -> {
             if (!CutScope.Topic.internal(metadata, offsets.name()).equals(offsets)
                     || !CutScope.Topic.internal(metadata, states.name()).equals(states)) {
                 throw new Halt(StatusCode.CUT_FAILED.of("the internal topics have changed, so the proof begins again"));

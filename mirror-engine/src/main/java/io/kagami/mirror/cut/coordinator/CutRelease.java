@@ -87,7 +87,7 @@ final class CutRelease {
             forget();
         }
         admissions++;
-        return new Flow(mirror.executor()).on(Flow.attempt(step)).whenComplete((result, failure) -> {
+        return mirror.flow().on(Flow.attempt(step)).whenComplete((result, failure) -> {
             admissions--;
             advance();
         });

@@ -124,7 +124,7 @@ final class CutSession {
         this.mirror = mirror;
         this.source = source;
         this.leaders = leaders;
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
         this.syncs = syncs;
         this.commits = syncs.newCommitTail();
         this.members = members;

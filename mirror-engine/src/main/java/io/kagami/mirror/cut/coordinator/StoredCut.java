@@ -75,7 +75,7 @@ final class StoredCut {
 
     StoredCut(MirrorContext mirror) {
         this.mirror = mirror;
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
         this.turns = new Flow.Gate(flow, 1);
     }
 

@@ -20,7 +20,6 @@ import io.kagami.mirror.peer.LeaderCalls.Scan;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.protocol.Causes;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -175,8 +174,8 @@ public final class CutLogs {
         List<MirrorPartition> ids = List.copyOf(cuts.keySet());
         return Tasks.all(ids.stream()
                         .map(id -> plan(id, cuts.get(id), -1)
-                                .exceptionally(failure -> CutPlan.refused(
-                                        StatusCode.CUT_LOG_UNREADABLE.of(id, Texts.reason(Causes.of(failure))))))
+                                .exceptionally(failure ->
+                                        CutPlan.refused(StatusCode.CUT_LOG_UNREADABLE.of(id, Texts.reason(failure)))))
                         .toList())
                 .thenApply(plans ->
                         IntStream.range(0, ids.size()).boxed().collect(Collectors.toMap(ids::get, plans::get)));

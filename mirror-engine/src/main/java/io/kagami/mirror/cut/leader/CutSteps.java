@@ -8,7 +8,6 @@ import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.cut.core.CutPlan;
 import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.LeaderEvents;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -87,8 +86,8 @@ public final class CutSteps {
     }
 
     private CompletableFuture<Void> remove(CutPlan plan) {
-        return Stages.<Void>of(done -> shared.alignment()
-                        .truncateToCut(part.alignment(), plan, stopId, () -> part.action() == action, done))
+        return shared.alignment()
+                .truncateToCut(part.alignment(), plan, stopId, () -> part.action() == action)
                 .thenRun(() -> Failpoint.reached("stop:cut-truncated"));
     }
 

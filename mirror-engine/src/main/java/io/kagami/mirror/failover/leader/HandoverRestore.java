@@ -56,7 +56,7 @@ final class HandoverRestore {
     /** @param chunks bounds the batches that all partitions hold in memory */
     HandoverRestore(LeaderContext mirror, Flow.Gate chunks, LedPartition part) {
         this.mirror = mirror;
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
         this.chunks = chunks;
         this.retained = mirror.pushes().retained();
         this.part = part;

@@ -1,5 +1,7 @@
 package io.kagami.mirror.failover.leader;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.align.core.CopyBack;
@@ -7,14 +9,15 @@ import io.kagami.mirror.copy.leader.LedPartition;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Lifecycle;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.StopReport;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 
 /** Stores where each stop ended mirroring, and reads that back for receipts. Used on the mirror's loop only. */
 public final class StopPositions {
@@ -48,7 +51,7 @@ public final class StopPositions {
     }
 
     /** Reports the previous stop's position if this stop has stored none, unless its own may have been lost. */
-    public void report(LedPartition part, StopReport.Before before, long stopId, Consumer<StopReport> then) {
+    public CompletableFuture<StopReport> report(LedPartition part, StopReport.Before before, long stopId) {
         MirrorPartition id = part.id();
         Optional<CopyBack> handover = mirror.pushes().retained().copyBack(id);
         boolean rolledBack = Lifecycle.wasRolledBack(part.state());
@@ -57,16 +60,16 @@ public final class StopPositions {
                 .map(stored -> handover.map(copy -> copy.extend(stored)).orElse(stored))
                 .orElse(null);
         if (position == null) {
-            then.accept(new StopReport(id, null, null, rolledBack ? part.state().errorMessage() : null, before));
-            return;
+            return completedFuture(
+                    new StopReport(id, null, null, rolledBack ? part.state().errorMessage() : null, before));
         }
         boolean unaligned =
                 source.pinned() != null && ofStop(NO_SOURCE, id, stopId).isPresent();
-        mirror.onLoop(
-                mirror.local().stopMarks(id, position.endOffset()),
-                marks -> then.accept(new StopReport(id, position, marks, unaligned ? UNALIGNED : null, before)),
-                failure -> then.accept(new StopReport(
-                        id, position, null, "the destination log cannot be read: " + Texts.reason(failure), before)));
+        return Stages.map(
+                mirror.flow().on(mirror.local().stopMarks(id, position.endOffset())),
+                marks -> new StopReport(id, position, marks, unaligned ? UNALIGNED : null, before),
+                failure -> new StopReport(
+                        id, position, null, "the destination log cannot be read: " + Texts.reason(failure), before));
     }
 
     /** The position of this stop, once a leader has stored it. */

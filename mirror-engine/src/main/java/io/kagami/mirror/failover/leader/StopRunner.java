@@ -11,6 +11,7 @@ import io.kagami.mirror.cut.leader.CutSteps;
 import io.kagami.mirror.failover.core.StopSequence;
 import io.kagami.mirror.failover.core.StopSequence.At;
 import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Pending;
 import io.kagami.mirror.peer.LeaderEvents;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions;
@@ -22,7 +23,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -40,12 +40,11 @@ public final class StopRunner {
     private final Flow.Gate restoredChunks;
     private final CutSteps.Shared cuts;
     private final StopWaves waves;
-    private final List<Passing> passing = new ArrayList<>();
+    /** Each partition waits until no producer id up to the given one can be allocated. */
+    private final List<Pending<Long, Void>> passing = new ArrayList<>();
+
     private boolean passingNow;
     private boolean closed;
-
-    /** A partition that waits until no producer id up to this one can be allocated. */
-    private record Passing(long producerId, Runnable then, Consumer<Throwable> failed) {}
 
     public StopRunner(
             LeaderContext mirror, StopPositions positions, LeaderEvents events, CutLogs logs, Alignment alignment) {
@@ -54,23 +53,26 @@ public final class StopRunner {
         this.positions = positions;
         this.events = events;
         this.waves = new StopWaves(mirror.executor());
-        this.restoredChunks = new Flow.Gate(new Flow(mirror.executor()), RESTORED_CHUNKS_AT_ONCE);
+        this.restoredChunks = new Flow.Gate(mirror.flow(), RESTORED_CHUNKS_AT_ONCE);
     }
 
     /**
-     * Starts the sequence from its first step, unless the topic was deleted. Requires that the partition has no write in flight.
-     *
-     * @param done runs when the partition may become writable
+     * Runs the sequence from its first step. Requires that the partition has no write in flight. Completes when the partition may become writable, and never if the
+     * topic was deleted or another action begins first.
      */
-    public void begin(LedPartition part, Supplier<PartitionStatus> status, Runnable done) {
-        mirror.cluster()
+    public CompletableFuture<Void> run(LedPartition part, Supplier<PartitionStatus> status) {
+        LocalTopic topic = mirror.cluster()
                 .topic(part.id().topic())
-                .filter(topic -> topic.topicId().equals(part.id().topicId()))
-                .ifPresent(topic -> {
-                    Failpoint.reached("stop:begun");
-                    part.note(StopSequence.Step.CLOSE.doing());
-                    waves.add(topic.name(), new Run(part, status, topic, done)::start);
-                });
+                .filter(found -> found.topicId().equals(part.id().topicId()))
+                .orElse(null);
+        if (topic == null) {
+            return new CompletableFuture<>();
+        }
+        Failpoint.reached("stop:begun");
+        part.note(StopSequence.Step.CLOSE.doing());
+        Run run = new Run(part, status, topic);
+        waves.add(topic.name(), run::start);
+        return run.done;
     }
 
     private static At at(Position log) {
@@ -82,11 +84,11 @@ public final class StopRunner {
         private final LedPartition part;
         private final Supplier<PartitionStatus> status;
         private final long action;
-        private final Runnable done;
+        private final CompletableFuture<Void> stepsDone = new CompletableFuture<>();
+        private final CompletableFuture<Void> done = new CompletableFuture<>();
         private final HandoverRestore handover;
         private final CutSteps cut;
         private StopSequence sequence;
-        private Runnable leaveWave = () -> {};
 
         /** The offset at which the log must continue; 0 without an offset gap, and -1 until the coordinator has been asked. */
         private long gapEnd;
@@ -94,13 +96,13 @@ public final class StopRunner {
         /** Chosen once, so that each retry does not add another margin. */
         private int stopEpoch = -1;
 
-        Run(LedPartition part, Supplier<PartitionStatus> status, LocalTopic topic, Runnable done) {
+        Run(LedPartition part, Supplier<PartitionStatus> status, LocalTopic topic) {
             this.part = part;
             this.status = status;
             this.action = part.action();
             this.sequence = StopSequence.begin(topic.desiredIndex());
             this.cut = new CutSteps(cuts, part, topic);
-            this.done = done;
+
             this.gapEnd = topic.role().lastStop().hasOffsetGap() ? -1 : 0;
             this.handover = new HandoverRestore(mirror, restoredChunks, part);
         }
@@ -109,16 +111,15 @@ public final class StopRunner {
             return part.action() != action;
         }
 
-        void start(Runnable onStepsDone) {
-            leaveWave = onStepsDone;
+        CompletableFuture<Void> start() {
             next();
+            return stepsDone;
         }
 
         void next() {
             // What remains then waits for the coordinator, which may wait for the partitions of later waves.
             if (isCancelled() || sequence.step() == StopSequence.Step.DONE) {
-                leaveWave.run();
-                leaveWave = () -> {};
+                stepsDone.complete(null);
             }
             if (isCancelled()) {
                 return;
@@ -159,12 +160,18 @@ public final class StopRunner {
                 }
                 case RESET -> reset();
                 case PRODUCER_IDS -> {
-                    passing.add(
-                            new Passing(sequence.maxProducerId(), () -> advance(sequence::idsPassed), this::failed));
+                    mirror.whenDone(
+                            Pending.<Long, Void>enqueue(sequence.maxProducerId(), passing::add),
+                            passed -> advance(sequence::idsPassed),
+                            this::failed);
                     passNext();
                 }
                 case DONE ->
-                    events.beforeWritable(status.get(), sequence.position().endOffset(), this::finish, this::failed);
+                    mirror.onLoop(
+                            events.beforeWritable(
+                                    status.get(), sequence.position().endOffset()),
+                            ready -> finish(),
+                            this::failed);
             }
         }
 
@@ -219,7 +226,7 @@ public final class StopRunner {
         private void finish() {
             if (!isCancelled()) {
                 part.note(null);
-                done.run();
+                done.complete(null);
             }
         }
     }
@@ -230,21 +237,21 @@ public final class StopRunner {
             return;
         }
         passingNow = true;
-        List<Passing> together = List.copyOf(passing);
+        List<Pending<Long, Void>> together = List.copyOf(passing);
         passing.clear();
-        long largest = together.stream().mapToLong(Passing::producerId).max().orElse(-1);
+        long largest = together.stream().mapToLong(Pending::request).max().orElse(-1);
         mirror.onLoop(
                 largest < 0
                         ? CompletableFuture.completedFuture(null)
                         : mirror.cluster().passProducerId(largest),
                 passed -> {
                     passingNow = false;
-                    together.forEach(each -> each.then().run());
+                    together.forEach(each -> each.result().complete(null));
                     passNext();
                 },
                 failure -> {
                     passingNow = false;
-                    together.forEach(each -> each.failed().accept(failure));
+                    together.forEach(each -> each.result().completeExceptionally(failure));
                     passNext();
                 });
     }

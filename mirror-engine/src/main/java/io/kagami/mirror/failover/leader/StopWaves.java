@@ -5,7 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /**
  * Admits the partitions of a large stop in waves, in the order of their topics. All leaders use that order, so the first topics are writable while
@@ -21,7 +22,7 @@ final class StopWaves {
     static final int GROWTH = 4;
 
     private final MirrorExecutor loop;
-    private final NavigableMap<String, List<Consumer<Runnable>>> waiting = new TreeMap<>();
+    private final NavigableMap<String, List<Supplier<CompletionStage<Void>>>> waiting = new TreeMap<>();
     private Wave current = new Wave(FIRST_WAVE);
     private boolean admitting;
 
@@ -40,8 +41,8 @@ final class StopWaves {
         this.loop = loop;
     }
 
-    /** @param steps gets what it must run once they are done; if it never does, the next wave is only late */
-    void add(String topic, Consumer<Runnable> steps) {
+    /** @param steps if they never complete, the next wave is only late */
+    void add(String topic, Supplier<CompletionStage<Void>> steps) {
         waiting.computeIfAbsent(topic, name -> new ArrayList<>()).add(steps);
         if (!admitting) {
             admitting = true;
@@ -57,10 +58,11 @@ final class StopWaves {
             if (wave.admitted == 0) {
                 wave.timer = loop.after(PATIENCE_MS, () -> end(wave));
             }
-            List<Consumer<Runnable>> partitions = waiting.pollFirstEntry().getValue();
+            List<Supplier<CompletionStage<Void>>> partitions =
+                    waiting.pollFirstEntry().getValue();
             wave.admitted += partitions.size();
             wave.running += partitions.size();
-            partitions.forEach(steps -> steps.accept(() -> loop.post(() -> onDone(wave))));
+            partitions.forEach(steps -> steps.get().thenRun(() -> loop.post(() -> onDone(wave))));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.kagami.mirror.failover.restore;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -8,7 +10,7 @@ import io.kagami.mirror.ports.LossLedger.Stop;
 import io.kagami.mirror.status.PartitionStatus;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Finds the stopped topics whose applications have probably moved here for good: they have been writable for more than a day, and have taken
@@ -18,29 +20,26 @@ public record MovedTopics(MirrorContext mirror, PartitionLeaders leaders) {
     private static final long DRILL_MAX_MS = Duration.ofDays(1).toMillis();
 
     /** The receipts come from the ledger, because a new coordinator may not have loaded them. A stop without one has only just ended. */
-    void among(List<LocalTopic> stopped, Consumer<List<String>> then, Consumer<Throwable> failed) {
+    CompletableFuture<List<String>> among(List<LocalTopic> stopped) {
         if (stopped.isEmpty()) {
-            then.accept(List.of());
-            return;
+            return completedFuture(List.of());
         }
         List<Stop> stops = stopped.stream()
                 .map(topic -> new Stop(topic.topicId(), topic.desiredIndex()))
                 .toList();
-        mirror.onLoop(mirror.ledger().receipts(stops), receipts -> select(receipts, then), failed);
+        return mirror.flow().on(mirror.ledger().receipts(stops)).thenCompose(this::select);
     }
 
-    private void select(List<Receipt> receipts, Consumer<List<String>> then) {
+    private CompletableFuture<List<String>> select(List<Receipt> receipts) {
         long nowMs = mirror.executor().nowMs();
         List<Receipt> old = receipts.stream()
                 .filter(receipt -> nowMs - receipt.stoppedAtMs() > DRILL_MAX_MS)
                 .toList();
-        leaders.statuses(
-                old.stream().map(Receipt::topic).toList(),
-                statuses -> then.accept(old.stream()
-                        .filter(receipt -> !isUnwritten(receipt, statuses.of(receipt.topic())))
-                        .map(Receipt::topic)
-                        .sorted()
-                        .toList()));
+        return leaders.statuses(old.stream().map(Receipt::topic).toList()).thenApply(statuses -> old.stream()
+                .filter(receipt -> !isUnwritten(receipt, statuses.of(receipt.topic())))
+                .map(Receipt::topic)
+                .sorted()
+                .toList());
     }
 
     /** False if a partition's end offset is unknown. */

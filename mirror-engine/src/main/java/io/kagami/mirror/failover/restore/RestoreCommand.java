@@ -129,14 +129,14 @@ public final class RestoreCommand implements Runnable, TopicStarter.Observer, St
         if (matched == 0) {
             operation.warn("no selected topic has failed over, so there is nothing to restore");
         }
-        moved.among(
-                byPattern,
-                leftOut -> {
+        CompletableFuture<List<TopicResult>> results = moved.among(byPattern)
+                .thenCompose(leftOut -> {
                     warnOfLeftOut(leftOut);
                     toStart.removeAll(Set.copyOf(leftOut));
-                    changes.groups(toStart, this::start, operation::fail);
-                },
-                operation::fail);
+                    return changes.groups(toStart);
+                })
+                .thenCompose(this::start);
+        mirror.whenDone(results, this::onStarted, operation::fail);
     }
 
     private void warnOfLeftOut(List<String> topics) {
@@ -146,7 +146,7 @@ public final class RestoreCommand implements Runnable, TopicStarter.Observer, St
         }
     }
 
-    private void start(Map<String, Groups> byTopic) {
+    private CompletableFuture<List<TopicResult>> start(Map<String, Groups> byTopic) {
         List<String> names = new ArrayList<>();
         byTopic.forEach((topic, groups) -> {
             if (groups.active().isEmpty() || request.permits().contains(Permit.FORCE)) {
@@ -165,24 +165,21 @@ public final class RestoreCommand implements Runnable, TopicStarter.Observer, St
         operation.advance(State.STARTING, started, total);
         Set<Permit> permits =
                 operation.request().isDryRun() ? Set.of(Permit.RESTORE, Permit.DRY_RUN) : Set.of(Permit.RESTORE);
-        starter.startNamed(
-                names,
-                permits,
-                this,
-                results -> {
-                    results.stream().filter(result -> result.errorCode() != 0).forEach(this::settle);
-                    restores.wake();
-                    RestoreState first = RestoreState.begin(unfinished.keySet(), nowMs());
-                    if (operation.request().isDryRun()) {
-                        preview(first);
-                    } else {
-                        mirror.onLoop(
-                                new Runner<>(mirror.executor(), operation::hasEnded, this, poll(first)).start(),
-                                this::onEnd,
-                                operation::fail);
-                    }
-                },
-                operation::fail);
+        return starter.startNamed(names, permits, this);
+    }
+
+    private void onStarted(List<TopicResult> results) {
+        results.stream().filter(result -> result.errorCode() != 0).forEach(this::settle);
+        restores.wake();
+        RestoreState first = RestoreState.begin(unfinished.keySet(), nowMs());
+        if (operation.request().isDryRun()) {
+            preview(first);
+        } else {
+            mirror.onLoop(
+                    new Runner<>(mirror.executor(), operation::hasEnded, this, poll(first)).start(),
+                    this::onEnd,
+                    operation::fail);
+        }
     }
 
     private static List<Notice> groupChanges(Groups groups) {
@@ -282,7 +279,7 @@ public final class RestoreCommand implements Runnable, TopicStarter.Observer, St
 
     private void onEnd(RestoreState last) {
         last.failures().forEach((topic, cause) -> settle(TopicResults.invalidState(topic, cause)));
-        changes.groups(List.copyOf(unfinished.keySet()), this::finish, failure -> {
+        mirror.whenDone(changes.groups(List.copyOf(unfinished.keySet())), this::finish, failure -> {
             operation.warn("a group with members may have kept its offsets; the groups cannot be read: "
                     + Texts.reason(failure));
             finish(Map.of());

@@ -7,8 +7,6 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.failover.restore.core.RefillProgress;
-import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.Runner;
 import io.kagami.mirror.operation.Steps;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -129,9 +127,7 @@ public final class Restores implements Steps<Restores.Next> {
     private CompletableFuture<Map<String, String>> undoFailover(List<LocalTopic> topics) {
         List<String> restoring = names(
                 topics.stream().filter(topic -> topic.role().isRestoring()).toList());
-        return restoring.isEmpty()
-                ? completedFuture(Map.of())
-                : Stages.of(problems -> changes.undo(restoring, problems::complete));
+        return restoring.isEmpty() ? completedFuture(Map.of()) : changes.undo(restoring);
     }
 
     private CompletableFuture<Next> finish(List<LocalTopic> topics, Map<String, String> problems) {
@@ -143,14 +139,12 @@ public final class Restores implements Steps<Restores.Next> {
         if (restored.isEmpty()) {
             return completedFuture(Next.RETRY);
         }
-        return new Flow(mirror.executor())
-                .on(mirror.cluster().finishRestores(restored))
-                .handle((stored, failure) -> {
-                    if (failure == null) {
-                        return Next.POLL;
-                    }
-                    restored.forEach(topic -> unfinished.put(topic, RefillProgress.waiting(Texts.reason(failure))));
-                    return Next.RETRY;
-                });
+        return mirror.flow().on(mirror.cluster().finishRestores(restored)).handle((stored, failure) -> {
+            if (failure == null) {
+                return Next.POLL;
+            }
+            restored.forEach(topic -> unfinished.put(topic, RefillProgress.waiting(Texts.reason(failure))));
+            return Next.RETRY;
+        });
     }
 }

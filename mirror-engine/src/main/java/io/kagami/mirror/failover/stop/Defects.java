@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -100,19 +99,19 @@ public final class Defects {
 
     /** Repeats until the coordinator's term ends. */
     public static void review(MirrorContext mirror, PartitionLeaders leaders) {
-        Consumer<Throwable> failed = failure -> LOG.atInfo()
-                .addKeyValue("mirror", mirror.name())
-                .addKeyValue("reason", Texts.reason(failure))
-                .log("Cannot review the findings in the ledger; retrying");
+
         mirror.executor().after(REVIEW_MS, () -> {
             review(mirror, leaders);
-            mirror.onLoop(
-                    read(mirror, mirror.cluster().topicsOf(mirror.name()), Wait.PATIENTLY),
-                    defects -> leaders.statuses(
-                            defects.entries.keySet(),
-                            statuses -> mirror.onLoop(
-                                    defects.withdrawExpired(mirror.ledger(), statuses), done -> {}, failed)),
-                    failed);
+            mirror.whenDone(
+                    mirror.flow()
+                            .on(read(mirror, mirror.cluster().topicsOf(mirror.name()), Wait.PATIENTLY))
+                            .thenCompose(defects -> leaders.statuses(defects.entries.keySet())
+                                    .thenCompose(statuses -> defects.withdrawExpired(mirror.ledger(), statuses))),
+                    done -> {},
+                    failure -> LOG.atInfo()
+                            .addKeyValue("mirror", mirror.name())
+                            .addKeyValue("reason", Texts.reason(failure))
+                            .log("Cannot review the findings in the ledger; retrying"));
         });
     }
 

@@ -23,7 +23,6 @@ import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.sync.Syncs;
-import io.kagami.protocol.Causes;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.status.MirrorOperation.State;
@@ -40,7 +39,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Runs the steps of one {@link DrainState}. It trusts no cached state: each round reads the source's metadata and end offsets again. Used on the mirror's loop only. */
@@ -196,20 +194,13 @@ final class DrainRun implements Steps<DrainState> {
     }
 
     private CompletableFuture<DrainRound> round(BooleanSupplier current) {
-        CompletableFuture<ClusterMetadata> read = new CompletableFuture<>();
-        if (stop.request().hasPatterns()) {
-            source.allTopics(names(), read::complete, read::completeExceptionally);
-        } else {
-            source.metadata(names(), read::complete, read::completeExceptionally);
-        }
-        return read.handle((metadata, failure) -> {
-                    if (failure == null) {
-                        return onMetadata(metadata, current);
-                    }
-                    Notice cause = StatusCode.DRAIN_END_UNKNOWN.of(Texts.reason(Causes.of(failure)));
+        return Stages.branch(
+                stop.request().hasPatterns() ? source.allTopics(names()) : source.metadata(names()),
+                metadata -> onMetadata(metadata, current),
+                failure -> {
+                    Notice cause = StatusCode.DRAIN_END_UNKNOWN.of(Texts.reason(failure));
                     return observe(current, nowMs(), (rounds, topic) -> rounds.unread(topic, cause));
-                })
-                .thenCompose(Function.identity());
+                });
     }
 
     private CompletableFuture<DrainRound> onMetadata(ClusterMetadata metadata, BooleanSupplier current) {
@@ -225,8 +216,7 @@ final class DrainRun implements Steps<DrainState> {
             discovery.run();
         }
         long requestedAtMs = nowMs();
-        return Stages.<Map<SourceKey, EndOffsets.End>>of(
-                        ends -> EndOffsets.read(source, SourceKey.of(topics), ends::complete))
+        return EndOffsets.read(source, SourceKey.of(topics))
                 .thenCompose(
                         ends -> observe(current, requestedAtMs, (rounds, topic) -> rounds.of(topic, metadata, ends)));
     }
@@ -259,8 +249,8 @@ final class DrainRun implements Steps<DrainState> {
     private CompletableFuture<Map<String, List<Notice>>> compare(DrainState state) {
         Map<Boolean, List<String>> forwarded = state.topics().stream()
                 .collect(Collectors.partitioningBy(state.round().forwarded()::contains));
-        return Stages.<Map<String, String>>of(tails -> leaders.flush(
-                        forwarded.get(true), () -> leaders.compareTails(forwarded.get(false), tails::complete)))
+        return leaders.flush(forwarded.get(true))
+                .thenCompose(flushed -> leaders.compareTails(forwarded.get(false)))
                 .thenApply(tails -> {
                     differences = new HashMap<>();
                     tails.forEach((topic, reason) ->
@@ -271,20 +261,24 @@ final class DrainRun implements Steps<DrainState> {
 
     private CompletableFuture<Map<String, List<Notice>>> sync(DrainState state) {
         Map<String, List<Notice>> failures = new HashMap<>(differences);
-        return Stages.of(done -> syncs.now(state.topics(), any -> {
-            for (String topic : any.isEmpty() ? List.<String>of() : state.topics()) {
-                List<String> problems = syncs.problems(List.of(topic)).stream()
-                        .map(problem -> problem.values().get("reason"))
-                        .toList();
-                if (!problems.isEmpty()) {
-                    failures.putIfAbsent(topic, List.of(StatusCode.DRAIN_SYNC_FAILED.of(String.join("; ", problems))));
-                }
-            }
-            syncs.groupsAtStop().obstacles(state.topics(), state.times().startedAtMs(), obstacles -> {
-                obstacles.forEach((topic, obstacle) -> failures.putIfAbsent(topic, List.of(obstacle)));
-                done.complete(failures);
-            });
-        }));
+        return syncs.now(state.topics())
+                .thenCompose(any -> {
+                    for (String topic : any.isEmpty() ? List.<String>of() : state.topics()) {
+                        List<String> problems = syncs.problems(List.of(topic)).stream()
+                                .map(problem -> problem.values().get("reason"))
+                                .toList();
+                        if (!problems.isEmpty()) {
+                            failures.putIfAbsent(
+                                    topic, List.of(StatusCode.DRAIN_SYNC_FAILED.of(String.join("; ", problems))));
+                        }
+                    }
+                    return syncs.groupsAtStop()
+                            .obstacles(state.topics(), state.times().startedAtMs());
+                })
+                .thenApply(obstacles -> {
+                    obstacles.forEach((topic, obstacle) -> failures.putIfAbsent(topic, List.of(obstacle)));
+                    return failures;
+                });
     }
 
     private CompletableFuture<Boolean> close(DrainState state) {

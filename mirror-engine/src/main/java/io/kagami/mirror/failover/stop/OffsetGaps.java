@@ -46,7 +46,7 @@ public final class OffsetGaps {
         this.leaders = leaders;
         this.lags = lags;
         this.stored = new StoredGaps(mirror);
-        this.admissions = new Flow.Gate(new Flow(mirror.executor()), 1);
+        this.admissions = new Flow.Gate(mirror.flow(), 1);
     }
 
     private GapReview review(List<LocalTopic> topics, StatusSnapshot statuses, long size) {

@@ -11,7 +11,6 @@ import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.core.role.Verdict;
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.operation.TopicResults;
 import io.kagami.mirror.operation.TopicSelection;
@@ -240,22 +239,20 @@ final class PendingStop {
 
     /** For a stop that has no listing of the source. An unavailable store must not delay the response, and is only a warning. */
     CompletableFuture<List<String>> read(MissingTopics missing) {
-        return new Flow(mirror.executor())
-                .within(STORE_PATIENCE_MS, missing.read(), null)
-                .handle((names, failure) -> {
-                    if (names != null) {
-                        return names;
-                    }
-                    warn("the source topics that are not mirrored cannot be named: "
-                            + (failure == null ? "the mirror's state does not load" : Texts.reason(failure)));
-                    return List.of();
-                });
+        return mirror.flow().within(STORE_PATIENCE_MS, missing.read(), null).handle((names, failure) -> {
+            if (names != null) {
+                return names;
+            }
+            warn("the source topics that are not mirrored cannot be named: "
+                    + (failure == null ? "the mirror's state does not load" : Texts.reason(failure)));
+            return List.of();
+        });
     }
 
     /** Ends the operation, with a warning for the topics that the source only mirrors. A stop without a drain does not wait for the source. */
     void finish(Collection<String> topics) {
         if (options.drains() || (operation.request().isDryRun() && source.isReachable())) {
-            Upstream.read(mirror, source, upstream -> {
+            mirror.whenDone(Upstream.read(mirror, source), upstream -> {
                 upstream.judge(Set.copyOf(topics), 0).findings().forEach(finding -> operation.warn(finding.notice()));
                 operation.finish();
             });
@@ -266,7 +263,7 @@ final class PendingStop {
 
     /** An unreadable ledger is only a warning. */
     <T> CompletableFuture<T> readLedger(CompletionStage<T> read, T fallback) {
-        return new Flow(mirror.executor()).on(read).exceptionally(failure -> {
+        return mirror.flow().on(read).exceptionally(failure -> {
             operation.warn(StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
             return fallback;
         });

@@ -250,26 +250,29 @@ public final class Receipts {
     }
 
     private void request(List<LocalTopic> topics, Findings findings) {
-        leaders.statuses(topics.stream().map(LocalTopic::name).toList(), STATUS_PATIENCE_MS, statuses -> {
-            List<LocalTopic> writable = retain(
-                    topics,
-                    topic -> statuses.of(topic.name()).stream()
-                                    .filter(PartitionStatus::writable)
-                                    .count()
-                            == topic.partitions());
-            leaders.stopReports(writable, all -> {
-                Map<Uuid, List<StopReport>> reports = all.stream()
-                        .collect(Collectors.groupingBy(report -> report.id().topicId()));
-                List<LocalTopic> ready = retain(
-                        writable,
-                        topic ->
-                                reports.getOrDefault(topic.topicId(), List.of()).size() == topic.partitions());
-                mirror.whenDone(
-                        truncations(ready, reports),
-                        truncated -> collect(ready, reports, statuses, findings, truncated),
-                        failure -> postpone(ready, failure));
-            });
-        });
+        mirror.whenDone(
+                leaders.statuses(topics.stream().map(LocalTopic::name).toList(), STATUS_PATIENCE_MS), statuses -> {
+                    List<LocalTopic> writable = retain(
+                            topics,
+                            topic -> statuses.of(topic.name()).stream()
+                                            .filter(PartitionStatus::writable)
+                                            .count()
+                                    == topic.partitions());
+                    mirror.whenDone(leaders.stopReports(writable), all -> {
+                        Map<Uuid, List<StopReport>> reports = all.stream()
+                                .collect(Collectors.groupingBy(
+                                        report -> report.id().topicId()));
+                        List<LocalTopic> ready = retain(
+                                writable,
+                                topic -> reports.getOrDefault(topic.topicId(), List.of())
+                                                .size()
+                                        == topic.partitions());
+                        mirror.whenDone(
+                                truncations(ready, reports),
+                                truncated -> collect(ready, reports, statuses, findings, truncated),
+                                failure -> postpone(ready, failure));
+                    });
+                });
     }
 
     /** Only the ledger still knows what a consistent failover has truncated, if the leader has changed since. */
@@ -330,7 +333,7 @@ public final class Receipts {
                 }
             }
         }
-        ends.find(topics, unconfirmed, found -> {
+        mirror.whenDone(ends.find(topics, unconfirmed), found -> {
             figures.putAll(found);
             unconfirmed.forEach(report -> figures.put(
                     report.id(),
@@ -338,7 +341,7 @@ public final class Receipts {
                             report,
                             figures.get(report.id()),
                             truncated.get(report.id().at()))));
-            topics.forEach(topic -> syncs.groupOffsets(topic, offsets -> {
+            topics.forEach(topic -> mirror.whenDone(syncs.groupOffsets(topic), offsets -> {
                 StartOffsets starts = LeftOutRanges.of(mirror, topic, statuses.of(topic.name()));
                 List<ReceiptDraft.Partition> partitions = new ArrayList<>();
                 for (StopReport report : reports.get(topic.topicId())) {

@@ -1,12 +1,14 @@
 package io.kagami.mirror.failover.stop;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.OffsetRules.EpochAnswer;
 import io.kagami.mirror.failover.core.StopFigures;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.source.OffsetLookup.Request;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.StopReport;
@@ -14,9 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Requests source end offsets for a receipt, if the partition was paused or throttled, or the broker crashed during the stop. The result can include
@@ -33,83 +33,62 @@ final class SourceEndLookup {
         this.source = source;
     }
 
-    /** {@code then} runs once, with new figures for the partitions that lacked current ones and for which the source responded. */
-    void find(List<LocalTopic> topics, List<StopReport> parts, Consumer<Map<MirrorPartition, StopFigures>> then) {
+    /** Completes with new figures for the partitions that lacked current ones and for which the source responded. */
+    CompletableFuture<Map<MirrorPartition, StopFigures>> find(List<LocalTopic> topics, List<StopReport> parts) {
         List<StopReport> unknown = parts.stream()
                 .filter(part -> (part.before().figures().sourceEnd() < 0
                                 || !part.before().current())
                         && part.before().failure() == null)
                 .toList();
         if (unknown.isEmpty() || source.isWrongCluster() || !source.isReachable()) {
-            then.accept(Map.of());
-            return;
+            return completedFuture(Map.of());
         }
         Map<MirrorPartition, StopFigures> found = new HashMap<>();
-        AtomicBoolean over = new AtomicBoolean();
-        Runnable once = () -> {
-            if (!over.getAndSet(true)) {
-                then.accept(Map.copyOf(found));
-            }
-        };
-        AtomicInteger open = new AtomicInteger(unknown.size());
-        mirror.executor().after(WAIT_MS, once);
         Map<String, LocalTopic> byName = new HashMap<>();
         topics.forEach(topic -> byName.put(topic.name(), topic));
-        source.metadata(
-                unknown.stream().map(part -> part.id().topic()).distinct().toList(),
-                response -> unknown.forEach(part -> findOne(byName.get(part.id().topic()), part, figures -> {
-                    figures.ifPresent(known -> found.put(part.id(), known));
-                    if (open.decrementAndGet() == 0) {
-                        once.run();
-                    }
-                })),
-                failure -> once.run());
+        CompletableFuture<List<Void>> all = Stages.branch(
+                source.metadata(unknown.stream()
+                        .map(part -> part.id().topic())
+                        .distinct()
+                        .toList()),
+                metadata -> mirror.flow().each(unknown, unknown.size(), part -> findOne(
+                                byName.get(part.id().topic()), part)
+                        .thenAccept(figures -> figures.ifPresent(known -> found.put(part.id(), known)))),
+                failure -> completedFuture(List.of()));
+        return mirror.flow().within(WAIT_MS, all, List.of()).thenApply(done -> Map.copyOf(found));
     }
 
-    private void findOne(LocalTopic topic, StopReport part, Consumer<Optional<StopFigures>> then) {
+    private CompletableFuture<Optional<StopFigures>> findOne(LocalTopic topic, StopReport part) {
         Optional<LastPosition> at = Optional.ofNullable(part.position());
         int leaderEpoch = source.fencingEpoch(part.id().topic(), part.id().partition());
         if (at.isEmpty()
                 || leaderEpoch < Math.max(0, at.get().epoch())
                 || !source.same(SourceKey.of(topic, part.id().partition()))) {
-            then.accept(Optional.empty());
-            return;
+            return completedFuture(Optional.empty());
         }
         LastPosition destination = at.get();
         if (destination.endOffset() == 0) {
-            last(part, destination, leaderEpoch, then);
-            return;
+            return last(part, destination, leaderEpoch);
         }
-        request(part, destination.epoch(), common -> {
-            if (destination.epoch() < 0
-                    || common.epoch() != destination.epoch()
-                    || common.endOffset() < destination.endOffset()) {
-                then.accept(Optional.empty());
-            } else {
-                last(part, destination, leaderEpoch, then);
-            }
-        });
+        return epochEnd(part, destination.epoch())
+                .thenCompose(common -> destination.epoch() < 0
+                                || common.epoch() != destination.epoch()
+                                || common.endOffset() < destination.endOffset()
+                        ? completedFuture(Optional.empty())
+                        : last(part, destination, leaderEpoch));
     }
 
-    private void last(
-            StopReport part, LastPosition destination, int leaderEpoch, Consumer<Optional<StopFigures>> then) {
-        request(
-                part,
-                leaderEpoch,
-                last -> then.accept(
-                        last.endOffset() < destination.endOffset()
-                                ? Optional.empty()
-                                : Optional.of(figures(part, destination, last.endOffset()))));
+    private CompletableFuture<Optional<StopFigures>> last(StopReport part, LastPosition destination, int leaderEpoch) {
+        return epochEnd(part, leaderEpoch)
+                .thenApply(last -> last.endOffset() < destination.endOffset()
+                        ? Optional.empty()
+                        : Optional.of(figures(part, destination, last.endOffset())));
     }
 
-    private void request(StopReport part, int epoch, Consumer<EpochAnswer> then) {
-        source.offsets()
-                .request(new Request(
-                        part.id().topic(),
-                        part.id().partition(),
-                        epoch,
-                        response -> then.accept(
-                                response.epochEnd() != null ? response.epochEnd() : new EpochAnswer(-1, -1))));
+    private CompletableFuture<EpochAnswer> epochEnd(StopReport part, int epoch) {
+        return source.offsets()
+                .epochEnd(part.id().topic(), part.id().partition(), epoch)
+                .thenApply(response -> response.epochEnd() != null ? response.epochEnd() : new EpochAnswer(-1, -1));
     }
 
     private StopFigures figures(StopReport part, LastPosition destination, long sourceEnd) {

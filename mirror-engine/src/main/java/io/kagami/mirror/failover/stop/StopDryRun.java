@@ -1,5 +1,7 @@
 package io.kagami.mirror.failover.stop;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.start.MissingTopics;
@@ -88,13 +90,13 @@ final class StopDryRun {
         this.forwardReports = shared.switchovers().reports();
         this.syncs = shared.syncs();
         this.missingTopics = shared.discovery().missingTopics();
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
         this.stop = stop;
     }
 
     /** Reads what only the report needs. */
     CompletableFuture<Void> prepare() {
-        return Stages.<Void>of(compared -> syncs.compareGroups(() -> compared.complete(null)))
+        return syncs.compareGroups()
                 .thenCompose(done -> stop.readLedger(
                         Defects.readWithDamage(mirror, stop.selection().topics(), Wait.BRIEFLY), Defects.NONE))
                 .thenAccept(found -> defects = found)
@@ -125,15 +127,14 @@ final class StopDryRun {
         if (topics.isEmpty()) {
             return CompletableFuture.completedFuture(false);
         }
-        CompletableFuture<Map<SourceKey, EndOffsets.End>> first = new CompletableFuture<>();
-        EndOffsets.read(source, SourceKey.of(topics), first::complete);
-        return flow.within(SOURCE_TIMEOUT_MS, first, Map.of()).thenApply(ends -> {
-            topics.forEach(topic -> mirror.partitionsOf(topic)
-                    .forEach(id -> Optional.ofNullable(ends.get(SourceKey.of(topic, id.partition())))
-                            .filter(end -> end.error() == null)
-                            .ifPresent(end -> earlierEnds.put(id, end.offset()))));
-            return !ends.isEmpty();
-        });
+        return flow.within(SOURCE_TIMEOUT_MS, EndOffsets.read(source, SourceKey.of(topics)), Map.of())
+                .thenApply(ends -> {
+                    topics.forEach(topic -> mirror.partitionsOf(topic)
+                            .forEach(id -> Optional.ofNullable(ends.get(SourceKey.of(topic, id.partition())))
+                                    .filter(end -> end.error() == null)
+                                    .ifPresent(end -> earlierEnds.put(id, end.offset()))));
+                    return !ends.isEmpty();
+                });
     }
 
     /** Whether a forwarded topic has had a direct write that could be one of a running producer. */
@@ -151,22 +152,18 @@ final class StopDryRun {
     private CompletableFuture<Void> readSource() {
         TopicSelection selection = stop.selection();
         long timeoutMs = source.isReachable() || stop.options().drains() ? SOURCE_TIMEOUT_MS : OUTAGE_TIMEOUT_MS;
+        CompletableFuture<?> listed =
+                flow.within(timeoutMs, syncs.groupsAtStop().refresh(selection.names()), null);
         // Without the source, the warnings about changelogs use its last listing.
-        CompletableFuture<Void> listed = new CompletableFuture<>();
-        CompletableFuture<SourceView> read = new CompletableFuture<>();
-        syncs.groupsAtStop().refresh(selection.names(), () -> listed.complete(null));
-        source.metadata(
-                stop.request().hasPatterns() ? null : selection.names(),
-                metadata -> EndOffsets.read(
-                        source,
-                        SourceKey.of(selection.topics()),
-                        ends -> read.complete(new SourceView(ends, Optional.of(metadata)))),
-                failure -> {
-                    listed.complete(null);
-                    read.complete(SourceView.SILENT);
-                });
-        return flow.within(timeoutMs, read, SourceView.SILENT)
-                .thenAcceptBoth(flow.within(timeoutMs, listed, null), (found, done) -> view = found);
+        CompletableFuture<SourceView> read = Stages.branch(
+                source.metadata(stop.request().hasPatterns() ? null : selection.names()),
+                metadata -> EndOffsets.read(source, SourceKey.of(selection.topics()))
+                        .thenApply(ends -> new SourceView(ends, Optional.of(metadata))),
+                failure -> completedFuture(SourceView.SILENT));
+        return flow.within(timeoutMs, read, SourceView.SILENT).thenCompose(found -> {
+            view = found;
+            return found.equals(SourceView.SILENT) ? completedFuture(null) : listed.thenApply(done -> null);
+        });
     }
 
     /** Ends the operation. */

@@ -10,7 +10,6 @@ import io.kagami.mirror.failover.stop.core.StopState;
 import io.kagami.mirror.failover.stop.core.StopState.Step;
 import io.kagami.mirror.forward.coordinator.Switchovers;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.operation.Runner;
 import io.kagami.mirror.operation.Steps;
@@ -81,7 +80,7 @@ final class StopRun implements Steps<StopState> {
         this.shared = shared;
         this.mirror = shared.mirror();
         this.leaders = shared.leaders();
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
         this.stop = stop;
         this.operation = stop.operation();
         this.results = new StopResults(mirror, shared.receipts(), stop);
@@ -158,28 +157,25 @@ final class StopRun implements Steps<StopState> {
         List<String> names = options.isForced() && dryRun == null
                 ? List.of()
                 : stop.selection().names();
-        return Stages.<StatusSnapshot>of(
-                        read -> leaders.statuses(names, state.patienceMs(limitMs, nowMs()), read::complete))
-                .thenCompose(statuses -> {
-                    List<String> undecided = options.drains() || names.isEmpty() ? List.of() : undecided(statuses);
-                    Optional<StopState> again =
-                            undecided.isEmpty() ? Optional.empty() : state.afterUndecided(limitMs, nowMs());
-                    operation.waitingFor(
-                            () -> again.isEmpty() ? null : StatusCode.STOP_AWAITS_LEADERS.of(Texts.some(undecided)));
-                    if (again.isPresent()) {
-                        return CompletableFuture.completedFuture(again.get());
-                    } else if (dryRun != null) {
-                        return dryRun.report(statuses).thenApply(done -> state.ended());
-                    }
-                    Optional<String> quorum = mirror.cluster().quorumProblem();
-                    if (!undecided.isEmpty() && quorum.isPresent()) {
-                        throw new Refused(Errors.NOT_CONTROLLER.code(), "Nothing was stopped. " + quorum.get());
-                    }
-                    CompletableFuture<Void> recorded = options.drains()
-                            ? drain(statuses)
-                            : shared.assessor().assess(stop.admit(statuses), statuses, options, this::failOver);
-                    return recorded.thenApply(done -> StopState.recorded(nowMs()));
-                });
+        return leaders.statuses(names, state.patienceMs(limitMs, nowMs())).thenCompose(statuses -> {
+            List<String> undecided = options.drains() || names.isEmpty() ? List.of() : undecided(statuses);
+            Optional<StopState> again = undecided.isEmpty() ? Optional.empty() : state.afterUndecided(limitMs, nowMs());
+            operation.waitingFor(
+                    () -> again.isEmpty() ? null : StatusCode.STOP_AWAITS_LEADERS.of(Texts.some(undecided)));
+            if (again.isPresent()) {
+                return CompletableFuture.completedFuture(again.get());
+            } else if (dryRun != null) {
+                return dryRun.report(statuses).thenApply(done -> state.ended());
+            }
+            Optional<String> quorum = mirror.cluster().quorumProblem();
+            if (!undecided.isEmpty() && quorum.isPresent()) {
+                throw new Refused(Errors.NOT_CONTROLLER.code(), "Nothing was stopped. " + quorum.get());
+            }
+            CompletableFuture<Void> recorded = options.drains()
+                    ? drain(statuses)
+                    : shared.assessor().assess(stop.admit(statuses), statuses, options, this::failOver);
+            return recorded.thenApply(done -> StopState.recorded(nowMs()));
+        });
     }
 
     private List<String> undecided(StatusSnapshot statuses) {
@@ -250,7 +246,7 @@ final class StopRun implements Steps<StopState> {
                                 stop.options().recorded());
         return flow.on(recorded).thenRun(() -> {
             withoutReceipt.addAll(stopped);
-            leaders.broadcast(LeaderCalls::applyDesiredStates, () -> {});
+            leaders.broadcast(LeaderCalls::applyDesiredStates);
         });
     }
 

@@ -28,7 +28,7 @@ final class StoredGaps {
 
     StoredGaps(MirrorContext mirror) {
         this.mirror = mirror;
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
     }
 
     private CompletableFuture<Map<String, ByteBuffer>> load() {

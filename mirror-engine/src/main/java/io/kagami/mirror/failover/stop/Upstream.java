@@ -2,6 +2,7 @@ package io.kagami.mirror.failover.stop;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.Findings;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
@@ -20,8 +21,7 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * What the source's own mirrors say about topics that it only copies. In such a chain, a lag of 0 does not show that the destination has the origin's
@@ -39,30 +39,26 @@ public record Upstream(List<MirrorDescription> mirrors, String failure) {
     /** @param lagMs the largest upstream lag, or -1 if one is unknown */
     public record Verdict(long lagMs, List<MirrorFinding> findings) {}
 
-    /** {@code then} runs once, within a bounded time. Mirrors from the destination are not upstream. */
-    public static void read(MirrorContext mirror, SourceCluster source, Consumer<Upstream> then) {
+    /** Completes within a bounded time, and never fails. Mirrors from the destination are not upstream. */
+    public static CompletableFuture<Upstream> read(MirrorContext mirror, SourceCluster source) {
         String destination = mirror.cluster().clusterId();
-        AtomicBoolean done = new AtomicBoolean();
-        Consumer<Upstream> once = upstream -> {
-            if (!done.getAndSet(true)) {
-                then.accept(upstream);
-            }
-        };
-        Consumer<String> failed = reason -> once.accept(new Upstream(List.of(), reason));
-        mirror.executor()
-                .after(
+        CompletableFuture<Upstream> described = Stages.map(
+                source.mirrors().describe(),
+                mirrors -> new Upstream(
+                        mirrors.stream()
+                                .filter(each -> !destination.equals(each.sourceClusterId()))
+                                .toList(),
+                        null),
+                failure -> new Upstream(List.of(), Texts.reason(failure)));
+        return mirror.flow()
+                .within(
                         TIMEOUT_MS,
-                        () -> failed.accept(StatusCode.SOURCE_TIMED_OUT
-                                .of(TIMEOUT_MS / 1000)
-                                .text()));
-        source.mirrors()
-                .describe(
-                        mirrors -> once.accept(new Upstream(
-                                mirrors.stream()
-                                        .filter(each -> !destination.equals(each.sourceClusterId()))
-                                        .toList(),
-                                null)),
-                        failed);
+                        described,
+                        new Upstream(
+                                List.of(),
+                                StatusCode.SOURCE_TIMED_OUT
+                                        .of(TIMEOUT_MS / 1000)
+                                        .text()));
     }
 
     /** @param maxLagMs the lag that the upstream mirrors may add */

@@ -9,16 +9,13 @@ import io.kagami.mirror.core.SourceCommit;
 import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.mirror.failover.stop.Receipts;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceTransactions;
-import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.Result;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -64,7 +61,7 @@ public final class CommitCheck {
         this.mirror = mirror;
         this.source = source;
         this.receipts = receipts;
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
         this.passes = new Flow.Gate(flow, 1);
     }
 
@@ -75,7 +72,7 @@ public final class CommitCheck {
                     LOG.atWarn()
                             .addKeyValue("mirror", mirror.name())
                             .addKeyValue("producerId", producerId)
-                            .addKeyValue("reason", Texts.reason(Causes.of(failure)))
+                            .addKeyValue("reason", Texts.reason(failure))
                             .log("The source cannot confirm a repeated commit");
                     return SourceCommit.UNKNOWN;
                 });
@@ -84,7 +81,7 @@ public final class CommitCheck {
 
     /** The metadata request verifies that the address still leads to the source. */
     private CompletableFuture<SourceCommit> attempt(String transactionalId, long producerId, int epoch) {
-        return metadata(List.of())
+        return source.metadata(List.of())
                 .thenCompose(verified -> SourceTransactions.describe(source, transactionalId))
                 .thenCompose(result -> {
                     if (result.ok() && result.value().producerId() == producerId) {
@@ -120,10 +117,6 @@ public final class CommitCheck {
         return pass.done.thenApply(read -> pass.judge(producerId, epoch));
     }
 
-    private CompletableFuture<ClusterMetadata> metadata(Collection<String> topics) {
-        return Stages.of(done -> source.metadata(topics, done::complete, done::completeExceptionally));
-    }
-
     private static Refused unavailable(String reason) {
         return new Refused(Errors.NETWORK_EXCEPTION.code(), reason);
     }
@@ -140,14 +133,11 @@ public final class CommitCheck {
 
         private CompletableFuture<Void> read() {
             next = null;
-            return metadata(mirror.cluster().topicsOf(mirror.name()).stream()
+            return source.metadata(mirror.cluster().topicsOf(mirror.name()).stream()
                             .map(LocalTopic::name)
                             .toList())
-                    .thenCompose(metadata -> Stages.<Void>of(read -> SourceTransactions.producers(
-                                    source,
-                                    partitions(metadata),
-                                    results -> results.forEach(this::add),
-                                    () -> read.complete(null)))
+                    .thenCompose(metadata -> SourceTransactions.producers(
+                                    source, partitions(metadata), results -> results.forEach(this::add))
                             .thenCompose(read -> unsupported ? compareEnds(metadata) : completedFuture(null)));
         }
 

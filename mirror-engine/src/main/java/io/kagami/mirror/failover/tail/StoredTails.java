@@ -31,7 +31,7 @@ final class StoredTails {
 
     StoredTails(MirrorContext mirror) {
         this.mirror = mirror;
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
         this.inOrder = new Flow.Gate(flow, 1);
     }
 

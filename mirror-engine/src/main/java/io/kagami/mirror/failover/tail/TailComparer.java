@@ -13,7 +13,6 @@ import io.kagami.mirror.peer.PushCalls.TailRange;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.protocol.Causes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -53,7 +52,7 @@ final class TailComparer {
     TailComparer(MirrorContext mirror, MirrorPeers peers) {
         this.mirror = mirror;
         this.peers = peers;
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
     }
 
     /** @param forSalvage whether to compare unchanged partitions too, and to wait for an election */
@@ -117,9 +116,8 @@ final class TailComparer {
                 .thenCompose(id -> flow.on(leader(id, timeoutMs).locateTail(id, reading.searched())))
                 .thenCompose(start -> checkSaved(reading, reading.tail().beginningAt(start.offset()), timeoutMs));
         return (forSalvage ? flow.retry(RETRY_MS, call) : call.get()).handle((tail, failure) -> {
-            Reading result = failure == null
-                    ? reading.with(tail, null)
-                    : reading.with(reading.tail(), Texts.reason(Causes.of(failure)));
+            Reading result =
+                    failure == null ? reading.with(tail, null) : reading.with(reading.tail(), Texts.reason(failure));
             attempts.put(
                     reading.id(),
                     new Attempt(

@@ -15,7 +15,6 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
-import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -59,7 +58,7 @@ public final class TailSalvage {
         this.mirror = mirror;
         this.source = source;
         this.tails = tails;
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
         this.requests = new Flow.Gate(flow, 1);
     }
 
@@ -162,7 +161,7 @@ public final class TailSalvage {
     }
 
     private static Notice notSaved(Throwable failure) {
-        return StatusCode.TAIL_NOT_SAVED.of(Texts.reason(Causes.of(failure)));
+        return StatusCode.TAIL_NOT_SAVED.of(Texts.reason(failure));
     }
 
     private TopicResult result(LocalTopic topic, List<Progress> partitions) {

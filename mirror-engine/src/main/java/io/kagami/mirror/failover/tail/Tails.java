@@ -5,7 +5,6 @@ import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.mirror.failover.core.Receipt.PartitionReceipt;
 import io.kagami.mirror.failover.stop.Receipts;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PushCalls.TailRange;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -14,11 +13,9 @@ import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.source.EndOffsets;
-import io.kagami.mirror.source.OffsetLookup;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.source.SourceMirrors;
-import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.OffsetQuery;
 import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
@@ -199,13 +196,9 @@ public final class Tails {
         }
         List<String> names = topics.stream().map(LocalTopic::name).toList();
         List<Uuid> ids = topics.stream().map(LocalTopic::topicId).toList();
-        return stored.load()
-                .thenCompose(loaded -> Stages.<ClusterMetadata>of(
-                        done -> source.metadata(names, done::complete, done::completeExceptionally)))
-                .thenCompose(metadata -> Stages.<SourceMirrors.Response>of(
-                                done -> source.mirrors().positions(ids, done::complete))
-                        .thenCompose(
-                                mirrors -> measure(topics, SourceCluster.userTopics(metadata), mirrors, forSalvage)));
+        return stored.load().thenCompose(loaded -> source.metadata(names)).thenCompose(metadata -> source.mirrors()
+                .positions(ids)
+                .thenCompose(mirrors -> measure(topics, SourceCluster.userTopics(metadata), mirrors, forSalvage)));
     }
 
     private CompletableFuture<Map<String, List<Reading>>> measure(
@@ -234,12 +227,12 @@ public final class Tails {
             });
         }
         removeIf(copiedBack::contains);
-        return Stages.<Map<SourceKey, EndOffsets.End>>of(done -> EndOffsets.read(source, keys.keySet(), done::complete))
-                .thenCompose(ends -> Stages.<Map<SourceKey, EndOffsets.End>>of(done -> EndOffsets.readCommitted(
-                                source, keys.keySet(), OffsetQuery.LAST_STABLE.timestamp(), done::complete))
-                        .thenCompose(stable -> Tasks.all(keys.keySet().stream()
-                                .map(key -> read(keys.get(key), key, ends.get(key), stable.get(key)))
-                                .toList())))
+        return EndOffsets.read(source, keys.keySet())
+                .thenCompose(
+                        ends -> EndOffsets.readCommitted(source, keys.keySet(), OffsetQuery.LAST_STABLE.timestamp())
+                                .thenCompose(stable -> Tasks.all(keys.keySet().stream()
+                                        .map(key -> read(keys.get(key), key, ends.get(key), stable.get(key)))
+                                        .toList())))
                 .thenCompose(all -> comparer.compare(all, forSalvage))
                 .thenApply(all -> {
                     all.forEach(this::store);
@@ -269,8 +262,8 @@ public final class Tails {
                 ? receipt.partitions().get(key.partition()).aborted()
                 : List.of();
         int leaderEpoch = source.fencingEpoch(key.topic(), key.partition());
-        return Stages.<OffsetLookup.Response>of(done -> source.offsets()
-                        .request(new OffsetLookup.Request(key.topic(), key.partition(), known.epoch(), done::complete)))
+        return source.offsets()
+                .epochEnd(key.topic(), key.partition(), known.epoch())
                 .thenApply(log -> {
                     if (!log.ok()) {
                         return Reading.failed(topic, key, log.text());

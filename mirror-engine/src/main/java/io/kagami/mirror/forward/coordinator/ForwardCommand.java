@@ -8,8 +8,6 @@ import io.kagami.mirror.core.Forwarding.Stage;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.Verdict;
-import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.TopicResults;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -18,7 +16,6 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.source.WriteAccess;
 import io.kagami.mirror.status.ForwardStatus;
-import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -136,13 +133,13 @@ public record ForwardCommand(
             List<String> healthy = topics.stream()
                     .filter(topic -> !refusals.containsKey(topic))
                     .toList();
-            return WriteAccess.missing(new TargetClient(new Flow(mirror.executor()), source), healthy)
+            return WriteAccess.missing(new TargetClient(mirror.flow(), source), healthy)
                     .handle((missing, failure) -> {
                         if (failure == null) {
                             refusals.putAll(missing);
                         } else {
-                            healthy.forEach(topic -> refusals.put(
-                                    topic, StatusCode.FORWARD_UNAVAILABLE.of(Texts.reason(Causes.of(failure)))));
+                            healthy.forEach(topic ->
+                                    refusals.put(topic, StatusCode.FORWARD_UNAVAILABLE.of(Texts.reason(failure))));
                         }
                         return refusals;
                     });
@@ -154,7 +151,7 @@ public record ForwardCommand(
         if (topics.isEmpty()) {
             return completedFuture(null);
         }
-        return new Flow(mirror.executor())
+        return mirror.flow()
                 .on(mirror.cluster()
                         .setForwarding(
                                 mirror.name(),
@@ -162,8 +159,7 @@ public record ForwardCommand(
                                 topics,
                                 off ? Stage.OPEN : Stage.OFF,
                                 off ? Stage.OFF : Stage.OPEN))
-                .thenCompose(stored -> Stages.of(
-                        done -> leaders.broadcast(LeaderCalls::applyDesiredStates, () -> done.complete(null))));
+                .thenCompose(stored -> leaders.broadcast(LeaderCalls::applyDesiredStates));
     }
 
     private TopicResult result(String name, Notice refusal, boolean off, boolean dryRun) {

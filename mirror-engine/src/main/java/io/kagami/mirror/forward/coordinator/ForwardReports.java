@@ -7,7 +7,6 @@ import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.status.ForwardStatus;
 import io.kagami.mirror.sync.moves.SourceReaders;
-import io.kagami.protocol.Causes;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +42,7 @@ public record ForwardReports(
                                     topic,
                                     byTopic.getOrDefault(topic.name(), List.of()),
                                     failure == null ? found.get(topic.name()) : SourceReaders.NONE,
-                                    failure == null ? null : Texts.reason(Causes.of(failure)))));
+                                    failure == null ? null : Texts.reason(failure))));
                     return reports;
                 }));
     }

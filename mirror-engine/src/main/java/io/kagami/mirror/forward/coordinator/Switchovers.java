@@ -5,7 +5,6 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Forwarding.Stage;
 import io.kagami.mirror.failover.core.Drain;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -57,7 +56,7 @@ public final class Switchovers {
         this.source = source;
         this.leaders = leaders;
         this.reports = reports;
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
         this.deltas = mirror.cluster().topicDeltas(mirror.name());
     }
 
@@ -144,20 +143,17 @@ public final class Switchovers {
         public CompletableFuture<Map<MirrorPartition, Long>> prove() {
             Map<MirrorPartition, Long> expected = new HashMap<>(idleEnds);
             statuses.forEach(status -> expected.put(status.id(), status.mirroredEnd()));
-            return Stages.<Map<SourceKey, EndOffsets.End>>of(
-                            ends -> EndOffsets.read(source, SourceKey.of(topics), ends::complete))
-                    .thenCombine(
-                            Stages.<Map<String, String>>of(tails -> leaders.compareTails(names, tails::complete)),
-                            (ends, differences) -> {
-                                onMetadata();
-                                statuses.forEach(Switchovers.this::requireQuiet);
-                                topics.forEach(topic -> requireEnds(topic, ends, expected));
-                                if (!differences.isEmpty()) {
-                                    throw unproven(Texts.named(
-                                            differences.keySet(), topic -> topic + " " + differences.get(topic)));
-                                }
-                                return expected;
-                            });
+            return EndOffsets.read(source, SourceKey.of(topics))
+                    .thenCombine(leaders.compareTails(names), (ends, differences) -> {
+                        onMetadata();
+                        statuses.forEach(Switchovers.this::requireQuiet);
+                        topics.forEach(topic -> requireEnds(topic, ends, expected));
+                        if (!differences.isEmpty()) {
+                            throw unproven(
+                                    Texts.named(differences.keySet(), topic -> topic + " " + differences.get(topic)));
+                        }
+                        return expected;
+                    });
         }
 
         /** Forwards the writes again. It never fails, because a topic that stays closed is reopened later. */

@@ -3,7 +3,6 @@ package io.kagami.mirror.forward.leader;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.WriteLease;
 import io.kagami.mirror.copy.fetch.PartitionFetch;
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.TargetClient;
@@ -25,7 +24,7 @@ final class ForwardContext {
     ForwardContext(
             LeaderContext mirror, SourceCluster source, Function<MirrorPartition, Optional<PartitionFetch>> fetches) {
         this.mirror = mirror;
-        this.client = new TargetClient(new Flow(mirror.executor()), source);
+        this.client = new TargetClient(mirror.flow(), source);
         this.fetches = fetches;
         this.lease = new WriteLease<>(
                 mirror,

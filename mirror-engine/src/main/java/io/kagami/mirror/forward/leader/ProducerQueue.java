@@ -8,7 +8,6 @@ import io.kagami.mirror.forward.leader.PartitionForward.Route;
 import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.source.WriteAccess;
 import io.kagami.mirror.status.ForwardStatus;
-import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.Connection;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -247,7 +246,7 @@ final class ProducerQueue {
 
     /** The client does not get the cause, which can name the source's addresses. */
     void onUnsendable(String reason, Throwable cause) {
-        partition.onTrouble(reason + ": " + Texts.reason(Causes.of(cause)));
+        partition.onTrouble(reason + ": " + Texts.reason(cause));
         refuseWaiting(reason);
     }
 

@@ -3,6 +3,7 @@ package io.kagami.mirror.push.coordinator;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.role.Command;
@@ -139,7 +140,7 @@ final class HandoverCommand implements Runnable {
                                             ? halt.notice()
                                             : StatusCode.HANDOVER_CANCELLED
                                                     .of()
-                                                    .with("reason", PushPeers.reason(failure))));
+                                                    .with("reason", Texts.reason(failure))));
                             return null;
                         }))
                 .thenCompose(checked -> refuseUnlessForced(groups::missingAcls))
@@ -206,7 +207,7 @@ final class HandoverCommand implements Runnable {
                                                         topic.name(),
                                                         StatusCode.HANDOVER_CANCELLED
                                                                 .of()
-                                                                .with("reason", PushPeers.reason(failure))))));
+                                                                .with("reason", Texts.reason(failure))))));
     }
 
     /** An application's topics must not end up on different clusters, so one refusal applies to all. */

@@ -166,7 +166,7 @@ final class HandoverGroups {
                                             throw new CompletionException(Causes.of(failure));
                                         }
                                         failures.add(StatusCode.HANDOVER_COMMIT_FAILED.of(
-                                                Printable.of(group), PushPeers.reason(failure)));
+                                                Printable.of(group), Texts.reason(failure)));
                                         return null;
                                     })))
                     .thenCompose(committed -> configs.copy(groups, current))

@@ -1,7 +1,9 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
@@ -69,14 +71,11 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
                 .map(PushStatus::description)
                 .mapToLong(part -> Math.max(0, part.destinationStartOffset() - Math.max(0, part.sourceStartOffset())))
                 .sum();
-        CompletableFuture<Notice> counted = new CompletableFuture<>();
-        new PartitionLeaders(peers.mirror(), peers.nodes())
-                .countRemovals(
-                        starts,
-                        RetentionRules.cleaningValues(peers.localConfigs(topic.name())),
-                        count -> counted.complete(StatusCode.ACCEPT_REMOVES_AT_MOST.of(older + count.records())),
-                        reason -> counted.complete(StatusCode.ACCEPT_NOT_COUNTED.of(reason)));
-        return counted.thenApply(Optional::of);
+        return Stages.map(
+                new PartitionLeaders(peers.mirror(), peers.nodes())
+                        .countRemovals(starts, RetentionRules.cleaningValues(peers.localConfigs(topic.name()))),
+                count -> Optional.of(StatusCode.ACCEPT_REMOVES_AT_MOST.of(older + count.records())),
+                failure -> Optional.of(StatusCode.ACCEPT_NOT_COUNTED.of(Texts.reason(failure))));
     }
 
     /** Fails if a partition of a compacted topic is above its size limit on the target. */

@@ -2,6 +2,7 @@ package io.kagami.mirror.push.coordinator;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.operation.Operation;
@@ -135,7 +136,7 @@ final class HandoverRun implements Steps<HandoverState> {
         return Optional.of(
                 failure instanceof Halt halt && state.isOpen()
                         ? state.cancel(halt.notice())
-                        : state.afterFailure(PushPeers.reason(failure)));
+                        : state.afterFailure(Texts.reason(failure)));
     }
 
     @Override

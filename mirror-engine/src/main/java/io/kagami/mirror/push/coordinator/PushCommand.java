@@ -3,6 +3,7 @@ package io.kagami.mirror.push.coordinator;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
@@ -76,8 +77,7 @@ final class PushCommand implements Runnable {
                     if (failure == null) {
                         denied.ifPresent(operation::warn);
                     } else {
-                        operation.warn(
-                                "the target's ACLs for the groups were not checked: " + PushPeers.reason(failure));
+                        operation.warn("the target's ACLs for the groups were not checked: " + Texts.reason(failure));
                     }
                     operation.finish();
                 });
@@ -96,7 +96,7 @@ final class PushCommand implements Runnable {
                                 StatusCode.PUSH_SALVAGED_EARLIER.of(files).with("mirror", mirror.name()));
                     } else if (failure != null) {
                         operation.warn("the ledger was not checked for the salvage files of earlier attempts: "
-                                + PushPeers.reason(failure));
+                                + Texts.reason(failure));
                     }
                     return null;
                 });
@@ -178,7 +178,7 @@ final class PushCommand implements Runnable {
                         : completedFuture(result))
                 .exceptionally(failure -> {
                     operation.warn("the target's configs of " + topic.name()
-                            + " were not checked for the changes of others: " + PushPeers.reason(failure));
+                            + " were not checked for the changes of others: " + Texts.reason(failure));
                     return result;
                 });
     }

@@ -26,7 +26,6 @@ import io.kagami.mirror.status.PushStatus;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
-import io.kagami.protocol.Causes;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -178,7 +177,7 @@ record PushPeers(
                 .handle((reported, failure) -> {
                     Map<MirrorPartition, PushStatus> found = new HashMap<>();
                     Stream.ofNullable(reported).flatMap(List::stream).forEach(status -> found.put(status.id(), status));
-                    String reason = failure == null ? "its leader is changing" : reason(failure);
+                    String reason = failure == null ? "its leader is changing" : Texts.reason(failure);
                     return led.stream()
                             .map(id -> found.containsKey(id)
                                     ? found.get(id)
@@ -208,9 +207,5 @@ record PushPeers(
         return await(PushProgress.FENCE_MS, () -> mirror.pushed(topic).stream()
                 .flatMap(found -> found.push().partitions().stream())
                 .allMatch(partition -> partition.owner() == PushProgress.NO_OWNER));
-    }
-
-    static String reason(Throwable failure) {
-        return Texts.reason(Causes.of(failure));
     }
 }

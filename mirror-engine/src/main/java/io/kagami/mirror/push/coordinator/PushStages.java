@@ -2,6 +2,7 @@ package io.kagami.mirror.push.coordinator;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.loop.Flow;
@@ -108,7 +109,7 @@ final class PushStages {
                             .orElse(completedFuture(null))
                             .thenApply(done -> 0L))
                     .exceptionally(failure -> {
-                        problems.put(name, PushPeers.reason(failure));
+                        problems.put(name, Texts.reason(failure));
                         return RETRY_MS;
                     })
                     .thenCompose(peers.flow()::delay)

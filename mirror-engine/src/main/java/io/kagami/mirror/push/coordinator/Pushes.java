@@ -7,7 +7,6 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.failover.tail.Tails;
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.operation.RejoinGate;
 import io.kagami.mirror.peer.MirrorPeers;
@@ -58,7 +57,7 @@ public final class Pushes {
             Syncs syncs,
             Tails tails,
             RejoinGate rejoin) {
-        TargetClient client = new TargetClient(new Flow(mirror.executor()), cluster);
+        TargetClient client = new TargetClient(mirror.flow(), cluster);
         this.peers = new PushPeers(
                 mirror,
                 term,

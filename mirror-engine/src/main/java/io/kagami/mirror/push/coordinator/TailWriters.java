@@ -2,7 +2,6 @@ package io.kagami.mirror.push.coordinator;
 
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ProducerAlias;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.core.PushProgress;
@@ -60,7 +59,7 @@ final class TailWriters {
             return CompletableFuture.completedFuture(from);
         }
         SourceKey key = new SourceKey(id.topic(), targetId, id.partition());
-        return Stages.<RangeReader.Batches>of(result -> reader.read(key, from, FETCH_BYTES, result))
+        return reader.read(key, from, FETCH_BYTES)
                 .thenApply(fetched -> {
                     try (fetched) {
                         return collect(id, fetched.batches(), Math.max(from, fetched.startOffset()));

@@ -1,7 +1,6 @@
 package io.kagami.mirror.push.coordinator;
 
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.source.SourceSecurity;
 import io.kagami.mirror.sync.acls.core.AccessComparison;
@@ -30,12 +29,11 @@ record TargetAccess(PushPeers peers, List<String> topics) {
         if (!local.hasAuthorizer()) {
             return CompletableFuture.completedFuture(List.of());
         }
-        return Stages.<Optional<SourceAcls>>of(
-                        result -> new SourceSecurity(peers.client().cluster())
-                                .acls(result::complete, result::completeExceptionally))
+        return new SourceSecurity(peers.client().cluster())
+                .acls()
                 .thenApply(listing -> listing.map(target -> compare(target, local.snapshot()))
                         .orElse(List.of(StatusCode.TARGET_ALLOWS_MORE.of("it has no authorizer"))))
-                .exceptionally(failure -> List.of(StatusCode.TARGET_ACLS_NOT_LISTED.of(PushPeers.reason(failure))));
+                .exceptionally(failure -> List.of(StatusCode.TARGET_ACLS_NOT_LISTED.of(Texts.reason(failure))));
     }
 
     private List<Notice> compare(SourceAcls target, DestinationAcls own) {

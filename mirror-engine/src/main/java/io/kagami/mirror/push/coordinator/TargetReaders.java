@@ -1,9 +1,11 @@
 package io.kagami.mirror.push.coordinator;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.loop.Batcher;
-import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.loop.Pending;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.push.core.TargetMemory.GroupPartition;
 import io.kagami.mirror.push.core.TargetMemory.SavedOffset;
@@ -17,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
@@ -35,10 +38,8 @@ public final class TargetReaders {
         public static final Readers NONE = new Readers(Map.of(), Set.of(), Set.of());
     }
 
-    private record Lookup(TargetTopics.Topic topic, CompletableFuture<Readers> result) {}
-
     private final TargetClient client;
-    private final Batcher<Lookup> lookups;
+    private final Batcher<Pending<TargetTopics.Topic, Readers>> lookups;
 
     public TargetReaders(TargetClient client) {
         this.client = client;
@@ -47,12 +48,12 @@ public final class TargetReaders {
 
     /** Fails unless every broker lists its groups. */
     public CompletableFuture<Readers> of(TargetTopics.Topic topic) {
-        return Stages.of(result -> lookups.add(new Lookup(topic, result)));
+        return Pending.enqueue(topic, lookups::add);
     }
 
-    private void send(List<Lookup> batch) {
+    private void send(List<Pending<TargetTopics.Topic, Readers>> batch) {
         Set<PartitionName> partitions = batch.stream()
-                .map(Lookup::topic)
+                .map(Pending::request)
                 .flatMap(topic -> IntStream.range(0, topic.partitions())
                         .mapToObj(number -> new PartitionName(topic.name(), number)))
                 .collect(Collectors.toSet());
@@ -60,18 +61,17 @@ public final class TargetReaders {
         Listing listing = new Listing();
         CompletableFuture<Map<String, Members>> read = new SourceMembers(client.flow(), client.cluster())
                 .ofAll(group -> true, Set.of())
-                .thenCompose(members -> {
-                    new SourceGroups(client.cluster(), client.flow().loop(), query, listing).read();
-                    return listing.ended.thenApply(complete -> members);
-                });
-        batch.forEach(each -> Stages.forward(
-                read.thenApply(members -> listing.readersOf(each.topic().name(), members)), each.result()));
+                .thenCompose(members -> new SourceGroups(client.cluster(), client.flow(), query, listing)
+                        .read()
+                        .thenAccept(listing::end)
+                        .thenApply(complete -> members));
+        Pending.serve(batch, read, (members, topic) -> listing.readersOf(topic.name(), members));
     }
 
     private static final class Listing implements SourceGroups.Reader {
         private final Map<String, Map<GroupPartition, SavedOffset>> byTopic = new HashMap<>();
         private final Set<String> hidden = new TreeSet<>();
-        private final CompletableFuture<Void> ended = new CompletableFuture<>();
+        private String problem;
 
         Readers readersOf(String topic, Map<String, Members> members) {
             Map<GroupPartition, SavedOffset> offsets = byTopic.getOrDefault(topic, Map.of());
@@ -86,7 +86,7 @@ public final class TargetReaders {
         }
 
         @Override
-        public void onGroups(Map<String, SourceGroups.Offsets> groups, long requestedAtMs, Runnable next) {
+        public CompletionStage<Void> onGroups(Map<String, SourceGroups.Offsets> groups, long requestedAtMs) {
             groups.forEach((group, offsets) -> {
                 offsets.committed().forEach((at, found) -> byTopic.computeIfAbsent(at.topic(), any -> new HashMap<>())
                         .put(
@@ -96,7 +96,7 @@ public final class TargetReaders {
                     hidden.add(group);
                 }
             });
-            next.run();
+            return completedFuture(null);
         }
 
         @Override
@@ -111,16 +111,19 @@ public final class TargetReaders {
 
         @Override
         public void onProblem(String text) {
-            ended.completeExceptionally(new Refused(Errors.COORDINATOR_NOT_AVAILABLE.code(), text));
+            problem = problem == null ? text : problem;
         }
 
-        @Override
-        public void onEnd(Map<String, SourceGroups.Unsupported> unsupported, boolean complete) {
+        void end(SourceGroups.Listing listing) {
+            if (problem != null) {
+                throw new Refused(Errors.COORDINATOR_NOT_AVAILABLE.code(), problem);
+            }
             // Share groups are not read during an upgrade.
-            unsupported.keySet().stream()
-                    .filter(group -> unsupported.get(group) == SourceGroups.Unsupported.SHARE)
-                    .forEach(hidden::add);
-            ended.complete(null);
+            listing.unsupported().forEach((group, type) -> {
+                if (type == SourceGroups.Unsupported.SHARE) {
+                    hidden.add(group);
+                }
+            });
         }
     }
 }

@@ -3,7 +3,6 @@ package io.kagami.mirror.push.leader;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalPushes;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.leader.RecordComparison.Result;
@@ -137,17 +136,15 @@ final class LogComparer {
 
     private CompletableFuture<RangeReader.Batches> fetch(SourceKey key, long from, int bytes) {
         long sentAtMs = context.flow().loop().elapsedMs();
-        return Stages.<RangeReader.Batches>of(
-                        result -> ranges.readCommitted(key, from, Math.min(bytes, fetchBytes), result))
-                .whenComplete((fetched, failure) -> {
-                    if (context.flow().loop().elapsedMs() - sentAtMs
-                            > context.mirror().config().fetchTimeoutMs() / 4) {
-                        fetchBytes = Math.max(FETCH_BYTES_MIN, fetchBytes / 2);
-                    } else if (failure == null) {
-                        fetchBytes = Math.max(fetchBytes, (int)
-                                Math.min(FETCH_BYTES, 2L * fetched.batches().remaining()));
-                    }
-                });
+        return ranges.readCommitted(key, from, Math.min(bytes, fetchBytes)).whenComplete((fetched, failure) -> {
+            if (context.flow().loop().elapsedMs() - sentAtMs
+                    > context.mirror().config().fetchTimeoutMs() / 4) {
+                fetchBytes = Math.max(FETCH_BYTES_MIN, fetchBytes / 2);
+            } else if (failure == null) {
+                fetchBytes = Math.max(fetchBytes, (int)
+                        Math.min(FETCH_BYTES, 2L * fetched.batches().remaining()));
+            }
+        });
     }
 
     private static RecordComparison.Local local(LocalPushes.LeaderLog log) {

@@ -38,7 +38,7 @@ final class PushContext {
 
     PushContext(LeaderContext mirror, SourceCluster cluster, FlightBudget budget, RangeReader ranges) {
         this.mirror = mirror;
-        this.client = new TargetClient(new Flow(mirror.executor()), cluster);
+        this.client = new TargetClient(mirror.flow(), cluster);
         this.logs = new TargetLogs(client);
         this.window = new PushWindow(mirror, budget);
         this.lease = new WriteLease<>(mirror, PushProgress.FENCE_MS / 2, PushWriter::pump, PushWriter::stop);

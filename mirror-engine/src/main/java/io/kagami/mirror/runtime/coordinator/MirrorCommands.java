@@ -1,5 +1,7 @@
 package io.kagami.mirror.runtime.coordinator;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.copy.start.Discovery;
 import io.kagami.mirror.core.Desired;
@@ -8,7 +10,6 @@ import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.RoleFlags;
 import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.failover.stop.StopCommands;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.CommandResults;
 import io.kagami.mirror.operation.TopicResults;
 import io.kagami.mirror.operation.TopicSelection;
@@ -56,47 +57,38 @@ final class MirrorCommands {
     }
 
     /** Realigns FAILED partitions. A topic without any is unchanged, which counts as success. */
-    void recover(TopicSelection selected, Set<Permit> permits, CompletableFuture<List<TopicResult>> response) {
+    CompletableFuture<List<TopicResult>> recover(TopicSelection selected, Set<Permit> permits) {
         boolean previewsRecopy = permits.contains(Permit.RECOPY) && permits.contains(Permit.DRY_RUN);
         if (!permits.contains(Permit.ACCEPT_CONFIG) && !previewsRecopy) {
-            recheckAndRecover(selected, permits, response);
-            return;
+            return recheckAndRecover(selected, permits);
         }
-        mirror.onLoop(
-                previewsRecopy
-                        ? new RecopyPreview(mirror, source, leaders).of(selected.topics())
-                        : syncs.previewAcceptance(selected.names()),
-                removals -> Stages.forward(
-                        Stages.<List<TopicResult>>of(results -> recheckAndRecover(selected, permits, results))
-                                .thenApply(results -> results.stream()
-                                        .map(result -> TopicResults.plus(
-                                                result,
-                                                Stream.ofNullable(removals.get(result.topic()))
-                                                        .toList()))
-                                        .toList()),
-                        response),
-                response::completeExceptionally);
+        return mirror.flow()
+                .on(
+                        previewsRecopy
+                                ? new RecopyPreview(mirror, source, leaders).of(selected.topics())
+                                : syncs.previewAcceptance(selected.names()))
+                .thenCompose(removals -> recheckAndRecover(selected, permits).thenApply(results -> results.stream()
+                        .map(result -> TopicResults.plus(
+                                result,
+                                Stream.ofNullable(removals.get(result.topic())).toList()))
+                        .toList()));
     }
 
-    private void recheckAndRecover(
-            TopicSelection selected, Set<Permit> permits, CompletableFuture<List<TopicResult>> response) {
+    private CompletableFuture<List<TopicResult>> recheckAndRecover(TopicSelection selected, Set<Permit> permits) {
         if (permits.contains(Permit.DRY_RUN)) {
-            recoverNow(selected, permits, response);
-            return;
+            return recoverNow(selected, permits);
         }
-        Runnable recover =
-                () -> leaders.broadcast(LeaderCalls::recheckSource, () -> recoverNow(selected, permits, response));
+        CompletableFuture<Void> checked = completedFuture(null);
         if (source.isWrongCluster()) {
             // The cluster id check failed, so it is repeated first.
-            source.recheckClusterId(recover, response::completeExceptionally);
+            checked = source.recheckClusterId();
             discovery.run();
-        } else {
-            recover.run();
         }
+        return checked.thenCompose(done -> leaders.broadcast(LeaderCalls::recheckSource))
+                .thenCompose(done -> recoverNow(selected, permits));
     }
 
-    private void recoverNow(
-            TopicSelection selected, Set<Permit> permits, CompletableFuture<List<TopicResult>> response) {
+    private CompletableFuture<List<TopicResult>> recoverNow(TopicSelection selected, Set<Permit> permits) {
         List<TopicResult> results = new ArrayList<>(selected.refused());
         List<String> toChange = new ArrayList<>();
         List<String> toMirror = new ArrayList<>();
@@ -121,22 +113,20 @@ final class MirrorCommands {
                             : null));
         }
         if (permits.contains(Permit.DRY_RUN)) {
-            response.complete(results);
-            return;
+            return completedFuture(results);
         }
         // Partitions read the permits from this metadata record when they align.
         Set<Permit> stored = RoleFlags.ofRecover(permits);
-        outcomes.stateEpochs(
-                toMirror,
-                before -> propose(toMirror, Desired.MIRRORING, stored, response, () -> {
+        return outcomes.stateEpochs(toMirror).thenCompose(before -> propose(toMirror, Desired.MIRRORING, stored)
+                .thenCompose(proposed -> {
                     if (permits.contains(Permit.ACCEPT_CONFIG)) {
                         syncs.acceptConfigs(toChange);
                     }
-                    outcomes.await(toMirror, before, results, response);
+                    return outcomes.await(toMirror, before, results);
                 }));
     }
 
-    void pause(TopicSelection selected, CompletableFuture<List<TopicResult>> response) {
+    CompletableFuture<List<TopicResult>> pause(TopicSelection selected) {
         // A pause cancels a drain, also of a topic that it cannot pause.
         Set<String> cancelled = stops.cancelDrains(selected.topics().stream()
                 .filter(LocalTopic::isForwarded)
@@ -151,15 +141,11 @@ final class MirrorCommands {
                             ? TopicResults.invalidState(topic.name(), StatusCode.DRAIN_CANCELLED.of())
                             : result(topic, verdict, "the topic was already paused", toPause));
         }
-        propose(
-                toPause,
-                Desired.PAUSED,
-                Set.of(),
-                response,
-                () -> outcomes.await(List.of(), Map.of(), results, response));
+        return propose(toPause, Desired.PAUSED, Set.of())
+                .thenCompose(proposed -> outcomes.await(List.of(), Map.of(), results));
     }
 
-    void resume(TopicSelection selected, CompletableFuture<List<TopicResult>> response) {
+    CompletableFuture<List<TopicResult>> resume(TopicSelection selected) {
         List<TopicResult> results = new ArrayList<>(selected.refused());
         List<String> toResume = new ArrayList<>();
         for (LocalTopic topic : selected.topics()) {
@@ -170,12 +156,8 @@ final class MirrorCommands {
                             ? TopicResult.of(topic.name(), Errors.INVALID_REQUEST, StatusCode.STAYS_PAUSED.of(rule))
                             : result(topic, verdict, "the topic was not paused", toResume));
         }
-        propose(
-                toResume,
-                Desired.MIRRORING,
-                Set.of(),
-                response,
-                () -> outcomes.await(toResume, Map.of(), results, response));
+        return propose(toResume, Desired.MIRRORING, Set.of())
+                .thenCompose(proposed -> outcomes.await(toResume, Map.of(), results));
     }
 
     /** Adds the topic to {@code changed} if the command proceeds. */
@@ -189,20 +171,14 @@ final class MirrorCommands {
         return new TopicResult(topic.name(), Errors.NONE.code(), verdict.proceeds() ? null : unchanged);
     }
 
-    private void propose(
-            List<String> topics,
-            Desired to,
-            Set<Permit> permits,
-            CompletableFuture<List<TopicResult>> response,
-            Runnable then) {
+    private CompletableFuture<Void> propose(List<String> topics, Desired to, Set<Permit> permits) {
         if (topics.isEmpty()) {
-            then.run();
-            return;
+            return completedFuture(null);
         }
         CompletionStage<Void> proposal = mirror.cluster().setDesired(mirror.name(), topics, to, permits);
         if (permits.contains(Permit.RECOPY)) {
             stops.onRecopyProposed(topics, proposal);
         }
-        mirror.onLoop(proposal, done -> then.run(), response::completeExceptionally);
+        return mirror.flow().on(proposal);
     }
 }

@@ -1,5 +1,7 @@
 package io.kagami.mirror.runtime.coordinator;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.lag.LagCheckpoints;
@@ -77,7 +79,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
@@ -244,8 +245,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                                 .map(topic -> TopicResults.ok(topic.name()))
                                 .toList())
                         : pushes.recover(pushed),
-                (selected, results) -> commands.recover(
-                        sparesHeld ? selected.withoutHeld(mirror, topics) : selected, permits, results));
+                selected -> commands.recover(sparesHeld ? selected.withoutHeld(mirror, topics) : selected, permits));
     }
 
     @Override
@@ -261,10 +261,8 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                                 topic.name(),
                                 mirror.decide(topic, Command.FORWARD).cause()))
                         .toList()),
-                (selected, results) -> Stages.forward(
-                        forwards.run(selected.topics(), request.permits())
-                                .thenApply(own -> concat(own, selected.refused())),
-                        results));
+                selected -> forwards.run(selected.topics(), request.permits())
+                        .thenApply(own -> concat(own, selected.refused())));
     }
 
     @Override
@@ -284,48 +282,29 @@ public final class MirrorCoordinator implements CoordinatorCalls {
             List<String> topics,
             List<String> exclude,
             Function<List<PushedTopic>, CompletableFuture<List<TopicResult>>> onPushed,
-            BiConsumer<TopicSelection, CompletableFuture<List<TopicResult>>> onMirrored) {
-        CompletableFuture<List<TopicResult>> results = new CompletableFuture<>();
-        mirror.onLoop(
-                mirror.leadership().catchUp(),
-                current -> {
-                    try {
-                        TopicSelection selected = TopicSelection.withPushes(mirror, topics, exclude)
-                                .mirrored(mirror, command, topics);
-                        if (command != Command.PAUSE && !selected.topics().isEmpty()) {
-                            mirror.refuseIfFrozen();
-                        }
-                        Stages.forward(
-                                Stages.<List<TopicResult>>of(own -> onMirrored.accept(selected, own))
-                                        .thenCombine(onPushed.apply(selected.pushed()), MirrorCoordinator::concat),
-                                results);
-                    } catch (Refused e) {
-                        results.completeExceptionally(e);
-                    }
-                },
-                results::completeExceptionally);
-        return results;
+            Function<TopicSelection, CompletableFuture<List<TopicResult>>> onMirrored) {
+        return mirror.flow().on(mirror.leadership().catchUp()).thenCompose(current -> {
+            TopicSelection selected =
+                    TopicSelection.withPushes(mirror, topics, exclude).mirrored(mirror, command, topics);
+            if (command != Command.PAUSE && !selected.topics().isEmpty()) {
+                mirror.refuseIfFrozen();
+            }
+            return onMirrored.apply(selected).thenCombine(onPushed.apply(selected.pushed()), MirrorCoordinator::concat);
+        });
     }
 
     @Override
     public CompletionStage<MirrorDescription> describe(boolean withPartitions) {
-        CompletableFuture<MirrorDescription> response = new CompletableFuture<>();
         CompletionStage<Void> counted = mirror.ledger().refreshCount(mirror.name());
-        Runnable describe = () -> leaders.statusesOfAllBrokers(
-                mirror.topicNames(),
-                statuses -> mirror.whenDone(
-                        counted, done -> response.complete(description(statuses, withPartitions)), failure -> {
+        CompletableFuture<Void> compared = withPartitions ? syncs.compareGroups() : completedFuture(null);
+        return compared.thenCompose(done -> leaders.statusesOfAllBrokers(mirror.topicNames()))
+                .thenCompose(statuses -> Stages.map(
+                        mirror.flow().resume(counted), done -> description(statuses, withPartitions), failure -> {
                             List<Notice> notes = new ArrayList<>(statuses.notes());
                             notes.add(StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
-                            response.complete(
-                                    description(new StatusSnapshot(statuses.byTopic(), notes), withPartitions));
-                        }));
-        if (withPartitions) {
-            syncs.compareGroups(describe);
-        } else {
-            describe.run();
-        }
-        return response.thenCombine(
+                            return description(new StatusSnapshot(statuses.byTopic(), notes), withPartitions);
+                        }))
+                .thenCombine(
                         pushes.describe(mirror.pushes().of(mirror.name()), withPartitions),
                         MirrorDescription::withPushes)
                 .thenCombine(
@@ -341,7 +320,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     @Override
     public CompletionStage<TotalLag> lag() {
-        return Stages.of(response -> leaders.lag(response::complete));
+        return leaders.lag();
     }
 
     private MirrorDescription description(StatusSnapshot statuses, boolean withPartitions) {
@@ -365,32 +344,19 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     @Override
     public CompletionStage<SourceCheck> checkSource() {
-        return Stages.of(response -> new SourceInspection(
-                        mirror, source, mirror::covers, result -> response.complete(result.check()))
-                .start());
+        return new SourceInspection(mirror, source, mirror::covers).run().thenApply(SourceInspection.Result::check);
     }
 
     @Override
     public CompletionStage<PlanClusterMirrorResponse> plan(TopicRequest start) {
-        return Stages.of(
-                response -> new StartPlan(mirror, source, leaders::previewTruncation, start, response).begin());
+        return new StartPlan(mirror, source, leaders::previewTruncation, start).run();
     }
 
     @Override
     public CompletionStage<CheckClusterMirrorResponse> check(TopicRequest request, long maxLagMs) {
-        return Stages.of(response -> new ReadinessCheck(
-                        mirror,
-                        source,
-                        leaders,
-                        syncs,
-                        discovery,
-                        assessor,
-                        descriptions,
-                        tailWatch,
-                        request,
-                        maxLagMs,
-                        response)
-                .begin());
+        return new ReadinessCheck(
+                        mirror, source, leaders, syncs, discovery, assessor, descriptions, tailWatch, request, maxLagMs)
+                .run();
     }
 
     @Override
@@ -420,8 +386,8 @@ public final class MirrorCoordinator implements CoordinatorCalls {
             return pushes.verify(selection.pushed());
         }
         mirror.refuseIfFrozen();
-        return Stages.<VerifyMirrorTopicsResponse>of(
-                        response -> new TopicVerification(mirror, source, leaders, syncs, selection, response).begin())
+        return new TopicVerification(mirror, source, leaders, syncs, selection)
+                .run()
                 .thenCombine(
                         pushes.verify(selection.pushed()),
                         (mirrored, pushed) -> new VerifyMirrorTopicsResponse(

@@ -1,7 +1,6 @@
 package io.kagami.mirror.runtime.coordinator;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.EndOffsets;
@@ -23,18 +22,10 @@ record RecopyPreview(MirrorContext mirror, SourceCluster source, PartitionLeader
     CompletableFuture<Map<String, Notice>> of(List<LocalTopic> topics) {
         List<SourceKey> keys = SourceKey.of(topics);
         List<String> names = topics.stream().map(LocalTopic::name).toList();
-        return Stages.of(result -> EndOffsets.readStarts(
-                source,
-                keys,
-                starts -> EndOffsets.read(
-                        source,
-                        keys,
-                        ends -> leaders.statuses(
-                                names,
-                                statuses -> result.complete(topics.stream()
-                                        .collect(Collectors.toMap(
-                                                LocalTopic::name,
-                                                topic -> count(topic, statuses.of(topic.name()), starts, ends))))))));
+        return EndOffsets.readStarts(source, keys).thenCompose(starts -> EndOffsets.read(source, keys)
+                .thenCompose(ends -> leaders.statuses(names).thenApply(statuses -> topics.stream()
+                        .collect(Collectors.toMap(
+                                LocalTopic::name, topic -> count(topic, statuses.of(topic.name()), starts, ends))))));
     }
 
     private Notice count(

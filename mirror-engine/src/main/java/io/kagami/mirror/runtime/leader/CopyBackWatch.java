@@ -3,7 +3,6 @@ package io.kagami.mirror.runtime.leader;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.source.OffsetLookup;
 import io.kagami.mirror.source.SourceCluster;
 
 /**
@@ -23,18 +22,22 @@ record CopyBackWatch(LeaderContext mirror, SourceCluster source, PartitionLifecy
                         .isPresent()) {
             return;
         }
-        source.offsets()
-                .request(new OffsetLookup.Request(
-                        part.id().topic(), part.id().partition(), copy.pushed().leaderEpoch(), response -> {
-                            long end = response.epochEnd() == null
-                                    ? -1
-                                    : response.epochEnd().endOffset();
-                            if (end >= 0 && end < copy.endOffset() && isCurrent()) {
-                                part.failed(copy.lostFrom(end));
-                            } else {
-                                mirror.executor().after(POLL_MS, this::poll);
-                            }
-                        }));
+        mirror.whenDone(
+                source.offsets()
+                        .epochEnd(
+                                part.id().topic(),
+                                part.id().partition(),
+                                copy.pushed().leaderEpoch()),
+                response -> {
+                    long end = response.epochEnd() == null
+                            ? -1
+                            : response.epochEnd().endOffset();
+                    if (end >= 0 && end < copy.endOffset() && isCurrent()) {
+                        part.failed(copy.lostFrom(end));
+                    } else {
+                        mirror.executor().after(POLL_MS, this::poll);
+                    }
+                });
     }
 
     private boolean isCurrent() {

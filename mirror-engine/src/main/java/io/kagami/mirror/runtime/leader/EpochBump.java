@@ -32,29 +32,29 @@ final class EpochBump {
     }
 
     /** The action of EPOCH_FENCING. It waits for the log to be online, and discards its result if another action has started. */
-    void fence(Runnable raised) {
+    void fence() {
         long action = part.action();
         String topic = part.id().topic();
         if (!Lifecycle.acceptsEpochJump(part.state()) || source.knows(topic)) {
-            raise(action, raised);
+            raise(action);
             return;
         }
         // A new leader does not know the accepted epoch. Without it, the first fetch would fail on the same jump.
-        source.sharedMetadata(List.of(topic), metadata -> raise(action, raised), failure -> mirror.executor()
+        mirror.whenDone(source.sharedMetadata(List.of(topic)), metadata -> raise(action), failure -> mirror.executor()
                 .after(SOURCE_WAIT_MS, () -> {
                     if (part.action() == action) {
-                        fence(raised);
+                        fence();
                     }
                 }));
     }
 
-    private void raise(long action, Runnable raised) {
+    private void raise(long action) {
         if (part.action() != action) {
             return;
         }
         Optional<Position> at = mirror.local().position(part.id());
         if (at.isEmpty()) {
-            mirror.executor().after(LOCAL_WAIT_MS, () -> raise(action, raised));
+            mirror.executor().after(LOCAL_WAIT_MS, () -> raise(action));
             return;
         }
         int known = source.leader(part.id().topic(), part.id().partition()).epoch();
@@ -68,7 +68,7 @@ final class EpochBump {
                 mirror.local().raiseLeaderEpoch(part.id(), EpochFence.initial(epoch)),
                 done -> {
                     if (part.action() == action) {
-                        raised.run();
+                        part.onEpochRaised();
                     }
                 },
                 failure -> {
@@ -80,7 +80,7 @@ final class EpochBump {
                         // A retry by way of FAILED would align again, and fail on the jump that the command has
                         // accepted.
                         part.note(cause.text());
-                        mirror.executor().after(RETRY_MS, () -> raise(action, raised));
+                        mirror.executor().after(RETRY_MS, () -> raise(action));
                     } else {
                         boolean storage = Causes.of(failure) instanceof StorageFault;
                         part.failed(storage ? Failure.storage(cause) : Failure.retryable(cause));

@@ -187,9 +187,13 @@ final class LagMonitor {
         polledAtMs = nowMs;
         List<SourceKey> keys =
                 unmeasured.stream().map(part -> part.fetch().sourceKey()).toList();
-        source.metadata(
-                unmeasured.stream().map(part -> part.id().topic()).distinct().toList(),
-                metadata -> EndOffsets.read(source, keys, ends -> {
+        mirror.whenDone(
+                source.metadata(unmeasured.stream()
+                                .map(part -> part.id().topic())
+                                .distinct()
+                                .toList())
+                        .thenCompose(metadata -> EndOffsets.read(source, keys)),
+                ends -> {
                     polling = false;
                     for (PartitionLifecycle part : unmeasured) {
                         EndOffsets.End end = ends.get(part.fetch().sourceKey());
@@ -198,7 +202,7 @@ final class LagMonitor {
                             polled.put(part, new Sample(end.offset(), nowMs));
                         }
                     }
-                }),
+                },
                 failure -> polling = false);
     }
 

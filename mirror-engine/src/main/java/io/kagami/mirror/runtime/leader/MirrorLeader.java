@@ -1,5 +1,7 @@
 package io.kagami.mirror.runtime.leader;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.align.Alignment;
@@ -24,7 +26,6 @@ import io.kagami.mirror.failover.leader.StopPositions;
 import io.kagami.mirror.failover.leader.StopRunner;
 import io.kagami.mirror.forward.leader.ForwardLeader;
 import io.kagami.mirror.loop.Stages;
-import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.LeaderCalls.Scan;
 import io.kagami.mirror.peer.LeaderEvents;
@@ -57,7 +58,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -353,9 +353,7 @@ public final class MirrorLeader implements LeaderCalls {
     @Override
     public CompletionStage<Void> recheckSource() {
         SourceCluster source = shared.source();
-        return source.isWrongCluster() && !closed
-                ? Stages.of(done -> source.recheckClusterId(() -> done.complete(null), done::completeExceptionally))
-                : CompletableFuture.completedFuture(null);
+        return source.isWrongCluster() && !closed ? source.recheckClusterId() : CompletableFuture.completedFuture(null);
     }
 
     @Override
@@ -391,18 +389,12 @@ public final class MirrorLeader implements LeaderCalls {
         if (parts.size() < ids.size()) {
             throw new Refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "the partition leaders are changing; retry");
         }
-        Map<String, String> reasons = new HashMap<>();
-        return Stages.of(result -> shared.fetchers()
-                .compareTails(
-                        parts,
-                        (part, reason) -> reasons.put(
-                                part.id().topic(), "partition " + part.id().partition() + ": " + reason),
-                        () -> result.complete(Map.copyOf(reasons))));
+        return shared.fetchers().compareTails(parts);
     }
 
     @Override
     public CompletionStage<Map<String, LogMatch>> matchLogs(List<MirrorPartition> ids) {
-        return Stages.of(result -> matcher.match(ids, result::complete));
+        return matcher.match(ids);
     }
 
     @Override
@@ -429,31 +421,22 @@ public final class MirrorLeader implements LeaderCalls {
     @Override
     public CompletionStage<TruncationPreview> previewTruncation(
             Topic topic, List<MirrorPartition> ids, Set<Permit> permits, List<KnownCommon.Memory> sourceMemory) {
-        CompletableFuture<TruncationPreview> result = new CompletableFuture<>();
         List<Integer> numbers = ids.stream().map(MirrorPartition::partition).toList();
-        Consumer<Throwable> failed = failure ->
-                result.complete(TruncationPreview.failed("the logs cannot be compared: " + Texts.reason(failure)));
-        Runnable compare = () -> mirror.whenDone(
-                CompletableFuture.allOf(ids.stream()
-                        .map(id -> mirror.journal().load(id).toCompletableFuture())
-                        .toArray(CompletableFuture<?>[]::new)),
-                loaded -> shared.alignment().preview(topic, numbers, permits, sourceMemory, result::complete),
-                failed);
-        shared.source().sharedMetadata(List.of(topic.name()), metadata -> compare.run(), failed);
-        return result;
+        return Stages.branch(
+                shared.source().sharedMetadata(List.of(topic.name())).thenCompose(metadata -> mirror.flow()
+                        .each(ids, Integer.MAX_VALUE, mirror.journal()::load)),
+                loaded -> shared.alignment().preview(topic, numbers, permits, sourceMemory),
+                failure -> completedFuture(
+                        TruncationPreview.failed("the logs cannot be compared: " + Texts.reason(failure))));
     }
 
     @Override
     public CompletionStage<List<StopReport>> stopReports(Topic topic) {
-        List<StopReport> reports = new ArrayList<>();
-        return Stages.of(result -> Windows.run(
-                List.copyOf(partitions.of(topic.name())),
-                REPORTS_IN_FLIGHT,
-                (part, next) -> positions.report(part, part.beforeStop(), topic.desiredIndex(), report -> {
-                    reports.add(report);
-                    next.run();
-                }),
-                () -> result.complete(List.copyOf(reports))));
+        return mirror.flow()
+                .each(
+                        partitions.of(topic.name()),
+                        REPORTS_IN_FLIGHT,
+                        part -> positions.report(part, part.beforeStop(), topic.desiredIndex()));
     }
 
     @Override

@@ -315,7 +315,7 @@ final class PartitionLifecycle implements LedPartition, AlignmentOwner, StateWri
         } else if (effect instanceof Effect.Converge) {
             shared.alignment().converge(alignment);
         } else if (effect instanceof Effect.RaiseEpoch) {
-            epoch.fence(() -> states.submit(Lifecycle::onEpochRaised));
+            epoch.fence();
         } else if (effect instanceof Effect.Fetch) {
             shared.fetchers().start(fetch);
             new CopyBackWatch(mirror, shared.source(), this, action).poll();
@@ -355,8 +355,12 @@ final class PartitionLifecycle implements LedPartition, AlignmentOwner, StateWri
         if (mirror.leadership().released(id)) {
             states.submit(Lifecycle::onAlreadyWritable);
         } else {
-            shared.stops().begin(this, this::status, () -> states.submit(Lifecycle::onHandedOver));
+            mirror.whenDone(shared.stops().run(this, this::status), writable -> states.submit(Lifecycle::onHandedOver));
         }
+    }
+
+    void onEpochRaised() {
+        states.submit(Lifecycle::onEpochRaised);
     }
 
     private void retryDue() {

@@ -42,7 +42,7 @@ public final class SourceRefresh {
         if (starts && !running) {
             run();
         } else if (wanted && !added.isEmpty()) {
-            source.sharedMetadata(added, metadata -> {}, failure -> {
+            mirror.whenDone(source.sharedMetadata(added), metadata -> {}, failure -> {
                 if (!running && failures == 0) {
                     retry();
                 }
@@ -70,11 +70,11 @@ public final class SourceRefresh {
         }
         running = true;
         timer.cancel();
-        source.sharedMetadata(
-                mirror.cluster().topicsOf(mirror.name()).stream()
+        mirror.whenDone(
+                source.sharedMetadata(mirror.cluster().topicsOf(mirror.name()).stream()
                         .filter(SourceRefresh::isActive)
                         .map(LocalTopic::name)
-                        .toList(),
+                        .toList()),
                 metadata -> {
                     failures = 0;
                     mirror.meters().refreshed(mirror.executor().elapsedMs());

@@ -1,7 +1,10 @@
 package io.kagami.mirror.sync.acls;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceSecurity;
@@ -17,22 +20,20 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Collection;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 
 /** The part of a plan that is about ACLs: what the destination would allow after the start, beyond the source. It changes nothing. */
 public record AclPreview(MirrorContext mirror, SourceCluster source, Collection<String> topics) {
-    public void run(Consumer<List<MirrorFinding>> done) {
+    public CompletableFuture<List<MirrorFinding>> run() {
         if (!mirror.config().syncs().syncsAcls()) {
-            done.accept(List.of());
-            return;
+            return completedFuture(List.of());
         }
-        new SourceSecurity(source)
-                .acls(
-                        listing ->
-                                done.accept(warnings(listing.map(this::report).orElse(AccessReport.NONE))),
-                        failure -> done.accept(listingFailed(failure)));
+        return Stages.map(
+                new SourceSecurity(source).acls(),
+                listing -> warnings(listing.map(this::report).orElse(AccessReport.NONE)),
+                this::listingFailed);
     }
 
     private AccessReport report(SourceAcls listed) {

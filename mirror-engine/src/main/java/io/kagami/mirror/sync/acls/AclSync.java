@@ -1,8 +1,11 @@
 package io.kagami.mirror.sync.acls;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.config.MirrorConfig;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -14,6 +17,7 @@ import io.kagami.mirror.sync.acls.core.AclScope;
 import io.kagami.mirror.sync.acls.core.DestinationAcls;
 import io.kagami.mirror.sync.acls.core.SourceAcls;
 import io.kagami.mirror.sync.timer.SyncTimer;
+import io.kagami.mirror.sync.timer.SyncTimer.Outcome;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclOwners;
@@ -27,7 +31,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -79,22 +83,17 @@ public final class AclSync implements AclGate {
     }
 
     /** The last sync of a drain. Without an authorizer there is nothing to wait for. */
-    public void now(Runnable then) {
-        if (local.hasAuthorizer()) {
-            timer.now(then);
-        } else {
-            then.run();
-        }
+    public CompletableFuture<Void> now() {
+        return local.hasAuthorizer() ? timer.now() : completedFuture(null);
     }
 
     @Override
-    public void afterRound(Collection<String> topics, Consumer<Boolean> synced) {
-        if (local.hasAuthorizer() && isEnabled()) {
-            starting.addAll(topics);
-            timer.now(() -> synced.accept(problem().isEmpty()));
-        } else {
-            synced.accept(true);
+    public CompletableFuture<Boolean> afterRound(Collection<String> topics) {
+        if (!local.hasAuthorizer() || !isEnabled()) {
+            return completedFuture(true);
         }
+        starting.addAll(topics);
+        return timer.now().thenApply(done -> problem().isEmpty());
     }
 
     static AclScope scope(MirrorContext mirror, String sourceClusterId, Collection<String> topics) {
@@ -127,28 +126,30 @@ public final class AclSync implements AclGate {
                 .toList();
     }
 
-    private static SyncTimer.Outcome notApplicable(StatusCode reason) {
-        return new SyncTimer.Outcome(SyncTimer.NOT_APPLICABLE, null, List.of(reason.of()));
+    private static Outcome notApplicable(StatusCode reason) {
+        return new Outcome(SyncTimer.NOT_APPLICABLE, null, List.of(reason.of()));
     }
 
-    private void round(SyncTimer.Done finished) {
+    private CompletableFuture<Outcome> round() {
         Set<String> started = Set.copyOf(starting);
         starting.clear();
-        SyncTimer.Done done = outcome -> {
+        return sync(started).thenApply(outcome -> {
             locked = lockedTopics();
-            finished.with(outcome);
-        };
+            return outcome;
+        });
+    }
+
+    private CompletableFuture<Outcome> sync(Set<String> started) {
         if (covered(started).isEmpty()) {
-            inactive(
-                    closed || mirroredWith(mirror, started).isEmpty()
-                            ? done
-                            : outcome -> listCredentials(outcome, done));
-            return;
+            return closed || mirroredWith(mirror, started).isEmpty()
+                    ? inactive()
+                    : inactive().thenCompose(this::listCredentials);
         }
         Predicate<Acl> older = local.existing();
-        accounts.listAcls(
-                listing -> apply(listing, older, covered(started), outcome -> listCredentials(outcome, done)),
-                failure -> done.with(listingFailed(failure)));
+        return Stages.branch(
+                accounts.listAcls(),
+                listing -> apply(listing, older, covered(started)).thenCompose(this::listCredentials),
+                failure -> completedFuture(listingFailed(failure)));
     }
 
     private List<String> lockedTopics() {
@@ -160,25 +161,23 @@ public final class AclSync implements AclGate {
     }
 
     /** Whoever turns the sync off takes over the ACLs, so the locks end. A failover leaves them. */
-    private void inactive(SyncTimer.Done done) {
-        if (isEnabled() || closed) {
-            done.with(notApplicable(StatusCode.NO_ACTIVE_TOPIC));
-        } else {
-            unlock(mirror.topicNames(), notApplicable(StatusCode.ACL_SYNC_OFF), done);
-        }
+    private CompletableFuture<Outcome> inactive() {
+        return isEnabled() || closed
+                ? completedFuture(notApplicable(StatusCode.NO_ACTIVE_TOPIC))
+                : unlock(mirror.topicNames(), notApplicable(StatusCode.ACL_SYNC_OFF));
     }
 
-    private void unlock(Collection<String> topics, SyncTimer.Outcome outcome, SyncTimer.Done done) {
+    private CompletableFuture<Outcome> unlock(Collection<String> topics, Outcome outcome) {
         List<Acl> locks = local.hasAuthorizer()
                 ? lockedAmong(topics).stream().map(AclOwners::lockOf).toList()
                 : List.of();
-        store(AclPlan.unlock(locks), () -> done.with(outcome), done);
+        return Stages.map(store(AclPlan.unlock(locks)), stored -> outcome, AclSync::notStored);
     }
 
-    private SyncTimer.Outcome listingFailed(Throwable failure) {
+    private Outcome listingFailed(Throwable failure) {
         boolean denied = failure instanceof ClusterAuthorizationException;
         if (local.hasAuthorizer()) {
-            return SyncTimer.Outcome.of(
+            return Outcome.of(
                     "the source's ACLs cannot be listed, so the destination keeps its current ones: "
                             + (denied
                                     ? "allow the mirror's principal DESCRIBE on the cluster, or set acls.exclude=*"
@@ -191,24 +190,23 @@ public final class AclSync implements AclGate {
         return notApplicable(StatusCode.NO_AUTHORIZER);
     }
 
-    private void apply(Optional<SourceAcls> listing, Predicate<Acl> older, List<String> topics, SyncTimer.Done done) {
+    private CompletableFuture<Outcome> apply(Optional<SourceAcls> listing, Predicate<Acl> older, List<String> topics) {
         if (topics.isEmpty()) {
-            inactive(done);
+            return inactive();
         } else if (listing.isEmpty()) {
             sourceAcls = null;
             sourceAllowsAll = local.hasAuthorizer();
             access = AccessReport.NONE;
-            unlock(topics, notApplicable(StatusCode.NO_SOURCE_AUTHORIZER), done);
+            return unlock(topics, notApplicable(StatusCode.NO_SOURCE_AUTHORIZER));
         } else if (!local.hasAuthorizer()) {
             access = AccessReport.withoutAuthorizer(listing.get());
-            done.with(notApplicable(StatusCode.NO_AUTHORIZER));
-        } else {
-            follow(listing.get(), older, scope(mirror, listing.get().clusterId(), topics), done);
+            return completedFuture(notApplicable(StatusCode.NO_AUTHORIZER));
         }
+        return follow(listing.get(), older, scope(mirror, listing.get().clusterId(), topics));
     }
 
     /** The topics are looked up after the listing, so one that was deleted before its ACLs is found missing. */
-    private void follow(SourceAcls listed, Predicate<Acl> older, AclScope scope, SyncTimer.Done done) {
+    private CompletableFuture<Outcome> follow(SourceAcls listed, Predicate<Acl> older, AclScope scope) {
         DestinationAcls destination = local.snapshot();
         Function<Set<String>, AclPlan> planner =
                 vanished -> AclPlan.of(listed, destination, scope, new AclPlan.Evidence(older, vanished));
@@ -217,60 +215,56 @@ public final class AclSync implements AclGate {
                 .flatMap(name -> mirror.cluster().topic(name).stream())
                 .toList();
         if (plan.changes().isEmpty()) {
-            finish(plan, listed, destination, scope, done);
-        } else if (opened.isEmpty()) {
-            store(plan, listed, scope, done);
-        } else {
-            source.vanished(
-                    opened,
-                    vanished -> store(planner.apply(vanished), listed, scope, done),
-                    failure -> done.with(listingFailed(failure)));
+            return completedFuture(finish(plan, listed, destination, scope));
         }
+        return opened.isEmpty()
+                ? store(plan, listed, scope)
+                : Stages.branch(
+                        source.vanished(opened),
+                        vanished -> store(planner.apply(vanished), listed, scope),
+                        failure -> completedFuture(listingFailed(failure)));
     }
 
-    private void store(AclPlan plan, SourceAcls listed, AclScope scope, SyncTimer.Done done) {
-        store(plan.changes(), () -> finish(plan, listed, local.snapshot(), scope, done), done);
+    private CompletableFuture<Outcome> store(AclPlan plan, SourceAcls listed, AclScope scope) {
+        return Stages.map(
+                store(plan.changes()), stored -> finish(plan, listed, local.snapshot(), scope), AclSync::notStored);
     }
 
     /** @param destination has the plan's changes */
-    private void finish(
-            AclPlan plan, SourceAcls listed, DestinationAcls destination, AclScope scope, SyncTimer.Done done) {
+    private Outcome finish(AclPlan plan, SourceAcls listed, DestinationAcls destination, AclScope scope) {
         sourceAcls = listed;
         sourceAllowsAll = false;
         stale = plan.stale();
         withheld = plan.withheld();
         access = compare(destination, scope);
         int synced = destination.ownedBy(mirror.name()).size();
-        done.with(SyncTimer.Outcome.of(null, List.of(StatusCode.ACLS_SYNCED.of(synced))));
+        return Outcome.of(null, List.of(StatusCode.ACLS_SYNCED.of(synced)));
     }
 
-    private void store(List<AclPlan.Change> changes, Runnable stored, SyncTimer.Done failed) {
-        if (changes.isEmpty()) {
-            stored.run();
-            return;
-        }
-        mirror.onLoop(
-                local.alter(mirror.name(), changes.get(0)),
-                nothing -> store(changes.subList(1, changes.size()), stored, failed),
-                failure -> failed.with(
-                        SyncTimer.Outcome.of("the ACLs cannot be stored: " + Texts.reason(failure), List.of())));
+    /** It ends at the first failure, because their order matters. */
+    private CompletableFuture<Void> store(List<AclPlan.Change> changes) {
+        return changes.isEmpty()
+                ? completedFuture(null)
+                : mirror.flow()
+                        .on(local.alter(mirror.name(), changes.get(0)))
+                        .thenCompose(stored -> store(changes.subList(1, changes.size())));
+    }
+
+    private static Outcome notStored(Throwable failure) {
+        return Outcome.of("the ACLs cannot be stored: " + Texts.reason(failure), List.of());
     }
 
     private AccessReport compare(DestinationAcls destination, AclScope scope) {
         return AccessReport.of(sourceAcls, stale, withheld, AccessComparison.of(sourceAcls, destination, scope));
     }
 
-    private void listCredentials(SyncTimer.Outcome outcome, SyncTimer.Done done) {
-        Consumer<Throwable> failed = failure -> {
-            List<Notice> notes = new ArrayList<>(outcome.notes());
-            notes.add(StatusCode.CREDENTIALS_UNKNOWN.of(Texts.reason(failure)));
-            done.with(new SyncTimer.Outcome(outcome.state(), outcome.error(), notes));
-        };
-        if (isEnabled()) {
-            accounts.listUsers(() -> done.with(outcome), failed);
-        } else {
-            accounts.listUsersUnlessDenied(() -> done.with(outcome), failed);
-        }
+    private CompletableFuture<Outcome> listCredentials(Outcome outcome) {
+        return Stages.map(
+                isEnabled() ? accounts.listUsers() : accounts.listUsersUnlessDenied(), listed -> outcome, failure -> {
+                    List<Notice> notes = new ArrayList<>(outcome.notes());
+                    notes.add(StatusCode.CREDENTIALS_UNKNOWN.of(Texts.reason(failure)));
+                    return new Outcome(outcome.state(), outcome.error(), notes);
+                });
     }
 
     /** Why the last round failed. */

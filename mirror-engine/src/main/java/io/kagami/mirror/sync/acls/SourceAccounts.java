@@ -1,8 +1,10 @@
 package io.kagami.mirror.sync.acls;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.loop.Windows;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceSecurity;
@@ -10,6 +12,7 @@ import io.kagami.mirror.sync.acls.core.DestinationAcls;
 import io.kagami.mirror.sync.acls.core.MissingRights;
 import io.kagami.mirror.sync.acls.core.SourceAcls;
 import io.kagami.mirror.sync.acls.core.SourceLogins;
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.security.ClientName;
@@ -24,8 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 
 /** Keeps the last listings of the source's ACLs, SCRAM users and listeners, so that a check can use them in an outage. Used on the mirror's loop only. */
@@ -42,37 +44,35 @@ public final class SourceAccounts {
     private static final class Listing<T> {
         private final String name;
         private final String right;
-        private final BiConsumer<Consumer<T>, Consumer<Throwable>> request;
+        private final Supplier<CompletableFuture<T>> request;
         private T value;
         private boolean denied;
 
-        Listing(String name, String right, BiConsumer<Consumer<T>, Consumer<Throwable>> request) {
+        Listing(String name, String right, Supplier<CompletableFuture<T>> request) {
             this.name = name;
             this.right = right;
             this.request = request;
         }
 
-        void read(Consumer<T> ok, Consumer<Throwable> failed) {
-            request.accept(
-                    listed -> {
-                        value = listed;
-                        denied = false;
-                        ok.accept(listed);
-                    },
-                    failure -> {
-                        denied = failure instanceof ClusterAuthorizationException;
-                        value = denied ? null : value;
-                        failed.accept(failure);
-                    });
+        CompletableFuture<T> read() {
+            return request.get().whenComplete((listed, failure) -> {
+                denied = Causes.of(failure) instanceof ClusterAuthorizationException;
+                if (failure == null || denied) {
+                    value = listed;
+                }
+            });
         }
 
-        void refresh(List<Notice> unread, Runnable then) {
-            read(listed -> then.run(), failure -> {
-                unread.add(StatusCode.LOGINS_UNKNOWN.of(
-                        "the source's " + name,
-                        denied ? "allow the mirror's principal " + right + " on the cluster" : Texts.reason(failure)));
-                then.run();
-            });
+        /** Completes with why the listing was not read, if it was not. */
+        CompletableFuture<Optional<Notice>> refresh() {
+            return Stages.map(
+                    read(),
+                    listed -> Optional.empty(),
+                    failure -> Optional.of(StatusCode.LOGINS_UNKNOWN.of(
+                            "the source's " + name,
+                            denied
+                                    ? "allow the mirror's principal " + right + " on the cluster"
+                                    : Texts.reason(failure))));
         }
     }
 
@@ -85,22 +85,20 @@ public final class SourceAccounts {
         this.methods = new Listing<>("listeners", "DESCRIBE_CONFIGS", source::loginMethods);
     }
 
-    void listAcls(Consumer<Optional<SourceAcls>> ok, Consumer<Throwable> failed) {
-        acls.read(ok, failed);
+    CompletableFuture<Optional<SourceAcls>> listAcls() {
+        return acls.read();
     }
 
     /** The caller has verified the cluster ID. */
-    void listUsers(Runnable ok, Consumer<Throwable> failed) {
-        users.read(listed -> ok.run(), failed);
+    CompletableFuture<Void> listUsers() {
+        return users.read().thenApply(listed -> null);
     }
 
     /** For a mirror without an ACL sync, which need not have the right. After a denial, only a check asks again. */
-    void listUsersUnlessDenied(Runnable ok, Consumer<Throwable> failed) {
-        if (users.denied) {
-            ok.run();
-        } else {
-            cluster.metadata(List.of(), verified -> listUsers(ok, failed), failed);
-        }
+    CompletableFuture<Void> listUsersUnlessDenied() {
+        return users.denied
+                ? completedFuture(null)
+                : cluster.metadata(List.of()).thenCompose(verified -> listUsers());
     }
 
     /** Credentials are compared at each call, so a user that was just created is no longer named. */
@@ -142,23 +140,17 @@ public final class SourceAccounts {
 
     /** Reads all listings again. The result names those that have failed or taken too long. */
     public CompletionStage<SourceLogins> read(List<String> topics) {
-        CompletableFuture<SourceLogins> result = new CompletableFuture<>();
-        Consumer<List<Notice>> finish = unread -> {
-            if (!result.isDone()) {
-                result.complete(logins(topics, List.copyOf(unread), false));
-            }
-        };
-        Runnable outage = () -> finish.accept(
-                List.of(StatusCode.LOGINS_UNKNOWN.of("the source", "its earlier listings are used, if there are any")));
-        mirror.executor().after(TIMEOUT_MS, outage);
+        List<Notice> outage =
+                List.of(StatusCode.LOGINS_UNKNOWN.of("the source", "its earlier listings are used, if there are any"));
         List<Listing<?>> listings = List.of(acls, users, methods);
-        List<Notice> unread = new ArrayList<>();
-        cluster.metadata(
-                List.of(),
-                verified -> Windows.run(
-                        listings, 1, (listing, next) -> listing.refresh(unread, next), () -> finish.accept(unread)),
-                failure -> outage.run());
-        return result;
+        CompletableFuture<List<Notice>> read = Stages.branch(
+                cluster.metadata(List.of()),
+                verified -> mirror.flow()
+                        .each(listings, 1, listing -> listing.refresh())
+                        .thenApply(unread ->
+                                unread.stream().flatMap(Optional::stream).toList()),
+                failure -> completedFuture(outage));
+        return mirror.flow().within(TIMEOUT_MS, read, outage).thenApply(unread -> logins(topics, unread, false));
     }
 
     /** Uses the earlier listings, because the source may be fenced or dismantled by now. */

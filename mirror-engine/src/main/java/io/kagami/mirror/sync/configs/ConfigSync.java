@@ -1,9 +1,10 @@
 package io.kagami.mirror.sync.configs;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
-import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -20,15 +21,13 @@ import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.mirror.sync.configs.core.SourcePolicy;
 import io.kagami.mirror.sync.configs.core.SubstituteConfigs;
 import io.kagami.mirror.sync.timer.SyncTimer;
-import io.kagami.mirror.sync.timer.SyncTimer.Done;
 import io.kagami.mirror.sync.timer.SyncTimer.Outcome;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Deque;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -37,6 +36,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -291,7 +291,7 @@ public final class ConfigSync {
     public void holdStart(String topic) {
         if (!isStartHeld(topic)) {
             heldStarts.add(topic);
-            timer.now(() -> {});
+            timer.now();
         }
     }
 
@@ -319,7 +319,7 @@ public final class ConfigSync {
                 .isPresent();
     }
 
-    private void round(Done done) {
+    private CompletableFuture<Outcome> round() {
         Set<LocalTopic> all = new HashSet<>(mirror.cluster().topicsOf(mirror.name()));
         Set<String> names = new TreeSet<>();
         all.forEach(topic -> names.add(topic.name()));
@@ -336,13 +336,13 @@ public final class ConfigSync {
             all.stream().filter(seen::contains).forEach(topic -> names.remove(topic.name()));
         }
         seen = all;
-        new Round(active, List.copyOf(names), done).begin();
+        return new Round(active, List.copyOf(names)).run();
     }
 
     private final class Round {
         private final List<String> topics;
         private final List<String> toRead;
-        private final Done done;
+
         private final List<Problem> troubles = new ArrayList<>();
         private final Set<String> released = new HashSet<>();
 
@@ -351,33 +351,36 @@ public final class ConfigSync {
 
         private final Map<Comparison, Map<String, String>> changesByInputs = new HashMap<>();
 
-        Round(List<String> topics, List<String> toRead, Done done) {
+        Round(List<String> topics, List<String> toRead) {
             this.toRead = toRead;
             this.topics = topics;
-            this.done = done;
         }
 
         /** Protections are stored first, because they must not wait for a source that is down. */
-        void begin() {
-            alterEach(
-                    Stream.concat(topics.stream(), heldStarts.stream())
-                            .distinct()
-                            .toList(),
-                    this::protections,
-                    () -> {
+        CompletableFuture<Outcome> run() {
+            return alterEach(
+                            Stream.concat(topics.stream(), heldStarts.stream())
+                                    .distinct()
+                                    .toList(),
+                            this::protections)
+                    .thenCompose(stored -> {
                         // From now on the marker holds the log start, so that the coordinator can release it.
                         heldStarts.removeIf(topic -> !coordinating && RetentionRules.isStartHeld(destination(topic)));
-                        configs.read(toRead, this::onRead);
-                    });
-        }
-
-        private void onRead(SourceConfigs.Found found) {
-            troubles.addAll(found.problems());
-            alterEach(toRead, topic -> decide(topic, found.configs().get(topic)), () -> acceptHarmless(found));
+                        return configs.read(toRead);
+                    })
+                    .thenCompose(found -> {
+                        troubles.addAll(found.problems());
+                        return alterEach(
+                                        toRead,
+                                        topic -> decide(topic, found.configs().get(topic)))
+                                .thenCompose(altered -> acceptHarmless(found))
+                                .thenCompose(altered -> endEmptyHolds(found));
+                    })
+                    .thenApply(altered -> end());
         }
 
         /** The changes are held and marked by now, so a slow or failed review loses nothing. */
-        private void acceptHarmless(SourceConfigs.Found found) {
+        private CompletableFuture<List<Void>> acceptHarmless(SourceConfigs.Found found) {
             Map<String, EffectiveConfigs> held = new TreeMap<>();
             Map<Inputs, Boolean> known = new HashMap<>();
             found.configs().forEach((topic, read) -> {
@@ -385,12 +388,9 @@ public final class ConfigSync {
                     held.put(topic, read);
                 }
             });
-            harmless.find(
-                    held,
-                    names -> alterEach(
-                            names,
-                            topic -> mayAccept(topic) ? acceptance(topic, held.get(topic)) : Map.of(),
-                            () -> endEmptyHolds(found)));
+            return harmless.find(held)
+                    .thenCompose(names -> alterEach(
+                            names, topic -> mayAccept(topic) ? acceptance(topic, held.get(topic)) : Map.of()));
         }
 
         private boolean mayAccept(String topic) {
@@ -408,7 +408,7 @@ public final class ConfigSync {
             return changes;
         }
 
-        private void endEmptyHolds(SourceConfigs.Found found) {
+        private CompletableFuture<List<Void>> endEmptyHolds(SourceConfigs.Found found) {
             heldStarts.removeAll(released);
             released.clear();
             Map<String, HeldRecords> reverted = new TreeMap<>();
@@ -417,12 +417,10 @@ public final class ConfigSync {
                         .filter(topic -> found.configs().containsKey(topic) || configs.isDenied(topic))
                         .forEach(topic -> reverted.put(topic, reverted(inputs(topic))));
             }
-            review.findEmpty(
-                    reverted,
-                    empty -> alterEach(
-                            List.copyOf(empty.keySet()),
-                            topic -> coordinating && isActive(topic) ? release(topic, empty.get(topic)) : Map.of(),
-                            this::end));
+            return review.findEmpty(reverted)
+                    .thenCompose(empty -> alterEach(
+                            empty.keySet(),
+                            topic -> coordinating && isActive(topic) ? release(topic, empty.get(topic)) : Map.of()));
         }
 
         private Map<String, String> release(String topic, HeldRecords records) {
@@ -438,19 +436,9 @@ public final class ConfigSync {
             return changes;
         }
 
-        private void alterEach(List<String> names, Function<String, Map<String, String>> plan, Runnable then) {
-            Windows.run(
-                    names,
-                    CHANGES_IN_FLIGHT,
-                    (topic, next) -> {
-                        Map<String, String> changes = plan.apply(topic);
-                        if (changes.isEmpty()) {
-                            next.run();
-                        } else {
-                            alter(topic, changes, next);
-                        }
-                    },
-                    then);
+        private CompletableFuture<List<Void>> alterEach(
+                Collection<String> names, Function<String, Map<String, String>> plan) {
+            return mirror.flow().each(names, CHANGES_IN_FLIGHT, topic -> alter(topic, plan.apply(topic)));
         }
 
         private Map<String, String> protections(String topic) {
@@ -552,38 +540,32 @@ public final class ConfigSync {
             return markers;
         }
 
-        private void alter(String topic, Map<String, String> changes, Runnable then) {
-            mirror.onLoop(
-                    mirror.cluster().configs().alter(topic, changes),
-                    altered -> {
-                        LOG.atInfo()
-                                .addKeyValue("mirror", mirror.name())
-                                .addKeyValue("topic", topic)
-                                .addKeyValue("changes", changes)
-                                .log("Changed the configs of a mirror topic");
-                        then.run();
-                    },
-                    failure -> {
-                        if (changes.size() == 1) {
-                            troubles.add(new Problem(
-                                    topic, changes.keySet() + " could not be changed: " + Texts.reason(failure)));
-                            then.run();
-                        } else {
-                            oneByOne(topic, new ArrayDeque<>(changes.entrySet()), then);
+        private CompletableFuture<Void> alter(String topic, Map<String, String> changes) {
+            if (changes.isEmpty()) {
+                return completedFuture(null);
+            }
+            return mirror.flow()
+                    .on(mirror.cluster().configs().alter(topic, changes))
+                    .thenRun(() -> LOG.atInfo()
+                            .addKeyValue("mirror", mirror.name())
+                            .addKeyValue("topic", topic)
+                            .addKeyValue("changes", changes)
+                            .log("Changed the configs of a mirror topic"))
+                    .exceptionallyCompose(failure -> {
+                        if (changes.size() > 1) {
+                            return oneByOne(topic, changes);
                         }
+                        troubles.add(new Problem(
+                                topic, changes.keySet() + " could not be changed: " + Texts.reason(failure)));
+                        return completedFuture(null);
                     });
         }
 
         /** Applies the changes singly after they were refused together, so that the valid ones take effect. */
-        private void oneByOne(String topic, Deque<Map.Entry<String, String>> changes, Runnable then) {
-            Map.Entry<String, String> first = changes.poll();
-            if (first == null) {
-                then.run();
-                return;
-            }
-            Map<String, String> one = new HashMap<>();
-            one.put(first.getKey(), first.getValue());
-            alter(topic, one, () -> oneByOne(topic, changes, then));
+        private CompletableFuture<Void> oneByOne(String topic, Map<String, String> changes) {
+            return mirror.flow()
+                    .each(changes.keySet(), 1, key -> alter(topic, Collections.singletonMap(key, changes.get(key))))
+                    .thenApply(all -> null);
         }
 
         private Assessment assess(Inputs inputs) {
@@ -615,7 +597,7 @@ public final class ConfigSync {
             }
         }
 
-        private void end() {
+        private Outcome end() {
             heldStarts.removeAll(released);
             int held = 0;
             int reverted = 0;
@@ -657,7 +639,7 @@ public final class ConfigSync {
                             + (troubles.size() > PROBLEMS_MAX
                                     ? "; and " + (troubles.size() - PROBLEMS_MAX) + " more"
                                     : "");
-            done.with(error == null && held > 0 ? new Outcome(HELD, null, notes) : Outcome.of(error, notes));
+            return error == null && held > 0 ? new Outcome(HELD, null, notes) : Outcome.of(error, notes);
         }
     }
 

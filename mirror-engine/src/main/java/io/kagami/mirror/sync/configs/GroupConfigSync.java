@@ -1,10 +1,13 @@
 package io.kagami.mirror.sync.configs;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.TopicOrigins;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroupConfigs;
 import io.kagami.mirror.ports.SyncedOffsets;
@@ -44,7 +47,7 @@ public final class GroupConfigSync {
     private final SourceCluster source;
     private final SyncedGroups synced;
     private final Flow flow;
-    private final List<Runnable> waiting = new ArrayList<>();
+    private final List<CompletableFuture<Void>> waiting = new ArrayList<>();
 
     /** The groups that were requested in the current interval. */
     private final Set<String> requested = new HashSet<>();
@@ -60,7 +63,7 @@ public final class GroupConfigSync {
         this.mirror = mirror;
         this.source = source;
         this.synced = synced;
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
     }
 
     /** Syncs new groups, and the others once per refresh interval. */
@@ -70,21 +73,22 @@ public final class GroupConfigSync {
         }
     }
 
-    /** Runs {@code then} after all groups have been synced again. */
-    public void now(Runnable then) {
+    /** Completes after all groups have been synced again. */
+    public CompletableFuture<Void> now() {
         if (!source.hasGroupConfigs()) {
-            then.run();
-            return;
+            return completedFuture(null);
         }
-        waiting.add(then);
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        waiting.add(done);
         if (!running) {
             round();
         }
+        return done;
     }
 
     private void round() {
         running = true;
-        List<Runnable> callers = List.copyOf(waiting);
+        List<CompletableFuture<Void>> callers = List.copyOf(waiting);
         waiting.clear();
         long nowMs = mirror.executor().elapsedMs();
         long intervalMs = mirror.options().refreshIntervalMs();
@@ -101,7 +105,7 @@ public final class GroupConfigSync {
             if (!waiting.isEmpty()) {
                 round();
             }
-            callers.forEach(Runnable::run);
+            callers.forEach(caller -> caller.complete(null));
         };
         mirror.onLoop(
                 sync().thenCompose(stored -> sweep ? deleteGone() : CompletableFuture.completedFuture(null)),
@@ -160,19 +164,16 @@ public final class GroupConfigSync {
     }
 
     private CompletableFuture<Void> store(String group, Map<String, String> values) {
-        CompletableFuture<Void> done = new CompletableFuture<>();
         String owner = local().get(group).mirror();
         // Two sources with the same group would otherwise overwrite each other in every round.
         if (owner != null && !owner.equals(mirror.name()) && keepsGroups(owner)) {
             failures.put(group, "mirror " + owner + " has synced other values");
-            done.complete(null);
-        } else {
-            mirror.onLoop(local().store(mirror.name(), group, values), stored -> done.complete(null), failure -> {
-                failures.put(group, Texts.reason(failure));
-                done.complete(null);
-            });
+            return completedFuture(null);
         }
-        return done;
+        return Stages.accept(
+                flow.on(local().store(mirror.name(), group, values)),
+                stored -> {},
+                failure -> failures.put(group, Texts.reason(failure)));
     }
 
     /** After another source's failover, its applications run with the values that it has synced. */

@@ -1,10 +1,12 @@
 package io.kagami.mirror.sync.configs;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.role.TopicRole.Refill;
-import io.kagami.mirror.loop.Windows;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
@@ -24,7 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
@@ -57,7 +59,7 @@ final class HarmlessChanges {
     }
 
     /** @param held the source's configs of each topic that holds a change, as they were just read */
-    void find(Map<String, EffectiveConfigs> held, Consumer<List<String>> then) {
+    CompletableFuture<List<String>> find(Map<String, EffectiveConfigs> held) {
         List<Change> changes = new ArrayList<>();
         held.forEach((name, wanted) -> mirror.cluster()
                 .topic(name)
@@ -66,69 +68,59 @@ final class HarmlessChanges {
         harmful.retainAll(new HashSet<>(changes));
         changes.removeIf(harmful::contains);
         if (changes.isEmpty()) {
-            then.accept(List.of());
-            return;
+            return completedFuture(List.of());
         }
         List<LocalTopic> topics = changes.stream().map(Change::topic).toList();
         List<SourceKey> keys = SourceKey.of(topics);
         // The source is read first, so that a log which keeps up has reached these end offsets.
-        EndOffsets.read(
-                source,
-                keys,
-                ends -> EndOffsets.readStarts(
-                        source, keys, starts -> review(changes, new SourceOffsets(starts, ends), then)));
+        return EndOffsets.read(source, keys).thenCompose(ends -> EndOffsets.readStarts(source, keys)
+                .thenCompose(starts -> review(changes, new SourceOffsets(starts, ends))));
     }
 
-    private void review(List<Change> changes, SourceOffsets offsets, Consumer<List<String>> then) {
+    private CompletableFuture<List<String>> review(List<Change> changes, SourceOffsets offsets) {
         List<String> harmless = new ArrayList<>();
-        leaders.statuses(changes.stream().map(change -> change.topic().name()).toList(), statuses -> {
-            long deadlineMs = mirror.executor().elapsedMs() + COUNT_MS;
-            Windows.run(
-                    changes,
-                    1,
-                    (change, next) -> judge(change, statuses.of(change.topic().name()), offsets, deadlineMs, found -> {
-                        if (found && isCurrent(change.topic())) {
-                            harmless.add(change.topic().name());
-                        }
-                        next.run();
-                    }),
-                    () -> then.accept(harmless));
-        });
+        return leaders.statuses(
+                        changes.stream().map(change -> change.topic().name()).toList())
+                .thenCompose(statuses -> {
+                    long deadlineMs = mirror.executor().elapsedMs() + COUNT_MS;
+                    return mirror.flow().each(changes, 1, change -> judge(
+                                    change, statuses.of(change.topic().name()), offsets, deadlineMs)
+                            .thenAccept(found -> {
+                                if (found && isCurrent(change.topic())) {
+                                    harmless.add(change.topic().name());
+                                }
+                            }));
+                })
+                .thenApply(judged -> harmless);
     }
 
     private boolean isCurrent(LocalTopic topic) {
         return mirror.cluster().topic(topic.name()).equals(Optional.of(topic));
     }
 
-    private void judge(
-            Change change,
-            List<PartitionStatus> parts,
-            SourceOffsets offsets,
-            long deadlineMs,
-            Consumer<Boolean> then) {
+    private CompletableFuture<Boolean> judge(
+            Change change, List<PartitionStatus> parts, SourceOffsets offsets, long deadlineMs) {
         LocalTopic topic = change.topic();
         DestinationConfigs current =
                 mirror.destinationConfigs(mirror.cluster().configs().overrides(topic.name()));
         boolean followsStart = !RetentionRules.hasOwnRetention(current);
         if (parts.size() != topic.partitions()
                 || !parts.stream().allMatch(part -> matchesSource(topic, part, offsets, followsStart))) {
-            then.accept(false);
-            return;
+            return completedFuture(false);
         }
         List<Position> logs =
                 parts.stream().map(part -> part.log().orElseThrow()).toList();
         StricterLimits limits = StricterLimits.between(current, current.synced(change.wanted(), true));
         if (logs.stream().allMatch(Position::isEmpty)) {
-            then.accept(true);
+            return completedFuture(true);
         } else if (limits.age() || logs.stream().anyMatch(log -> log.sizeInBytes() > limits.bytes())) {
-            then.accept(false);
+            return completedFuture(false);
         } else if (!limits.compaction() && !HeldRecords.marked(current).compacted()) {
-            then.accept(true);
+            return completedFuture(true);
         } else if (mirror.executor().elapsedMs() < deadlineMs && isCountable(parts, logs)) {
-            countCompacted(change, then);
-        } else {
-            then.accept(false);
+            return countCompacted(change);
         }
+        return completedFuture(false);
     }
 
     /** Whether the log has all records of the source, and none that only a hold keeps. */
@@ -153,18 +145,19 @@ final class HarmlessChanges {
                 && logs.stream().mapToLong(Position::sizeInBytes).sum() <= COUNTED_BYTES_MAX;
     }
 
-    private void countCompacted(Change change, Consumer<Boolean> then) {
-        leaders.countRemovals(
-                mirror.partitionsOf(change.topic()).stream().collect(Collectors.toMap(id -> id, id -> 0L)),
-                COMPACT_NOW,
+    private CompletableFuture<Boolean> countCompacted(Change change) {
+        return Stages.map(
+                leaders.countRemovals(
+                        mirror.partitionsOf(change.topic()).stream().collect(Collectors.toMap(id -> id, id -> 0L)),
+                        COMPACT_NOW),
                 count -> {
                     boolean none = count.equals(RemovalCount.NONE);
                     if (!none) {
                         harmful.add(change);
                     }
-                    then.accept(none);
+                    return none;
                 },
                 // The change stays held and reported, and the next round counts again.
-                failure -> then.accept(false));
+                failure -> false);
     }
 }

@@ -1,10 +1,11 @@
 package io.kagami.mirror.sync.configs;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.BatchWalker.Walk;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.role.TopicRole.Refill;
-import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
@@ -24,8 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Consumer;
-import java.util.stream.IntStream;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
@@ -96,7 +96,7 @@ final class HoldReview {
      *
      * @param reverted for each topic whose configs were just read, the holds that no change explains
      */
-    void findEmpty(Map<String, HeldRecords> reverted, Consumer<Map<String, HeldRecords>> then) {
+    CompletableFuture<Map<String, HeldRecords>> findEmpty(Map<String, HeldRecords> reverted) {
         reviews.entrySet()
                 .removeIf(each -> !isCurrent(each.getKey())
                         || !each.getValue()
@@ -112,41 +112,32 @@ final class HoldReview {
                         reviews.computeIfAbsent(
                                 topic, key -> new Review(held, mirror.executor().elapsedMs(), new HashMap<>())))));
         if (due.isEmpty()) {
-            then.accept(Map.of());
-            return;
+            return completedFuture(Map.of());
         }
         List<String> names = due.keySet().stream().map(LocalTopic::name).toList();
-        List<SourceKey> keys = due.keySet().stream()
-                .flatMap(
-                        topic -> IntStream.range(0, topic.partitions()).mapToObj(number -> SourceKey.of(topic, number)))
-                .toList();
-        leaders.statuses(
-                names, statuses -> EndOffsets.readStarts(source, keys, starts -> review(due, statuses, starts, then)));
+        List<SourceKey> keys = SourceKey.of(List.copyOf(due.keySet()));
+        return leaders.statuses(names).thenCompose(statuses -> EndOffsets.readStarts(source, keys)
+                .thenCompose(starts -> review(due, statuses, starts)));
     }
 
     private boolean isCurrent(LocalTopic topic) {
         return mirror.cluster().topic(topic.name()).equals(Optional.of(topic));
     }
 
-    private void review(
-            Map<LocalTopic, Review> due,
-            StatusSnapshot statuses,
-            Map<SourceKey, EndOffsets.End> starts,
-            Consumer<Map<String, HeldRecords>> then) {
+    private CompletableFuture<Map<String, HeldRecords>> review(
+            Map<LocalTopic, Review> due, StatusSnapshot statuses, Map<SourceKey, EndOffsets.End> starts) {
         long deadlineMs = mirror.executor().elapsedMs() + SEARCH_MS;
         Map<String, HeldRecords> empty = new TreeMap<>();
-        Windows.run(
-                List.copyOf(due.keySet()),
-                1,
-                (topic, next) -> {
+        return mirror.flow()
+                .each(due.keySet(), 1, topic -> {
                     Review review = due.get(topic);
                     List<Log> logs = logs(topic, review, statuses, starts);
                     boolean searches = review.held().compacted() && !hasCompactedSince(topic, review.sinceMs());
-                    Windows.run(
-                            searches && logs.stream().noneMatch(Log::hasGap) ? logs : List.<Log>of(),
-                            PARTITIONS_IN_FLIGHT,
-                            (log, searched) -> search(log, deadlineMs, searched),
-                            () -> {
+                    List<Log> searched = searches && logs.stream().noneMatch(Log::hasGap) ? logs : List.of();
+                    return mirror.flow()
+                            .each(searched, PARTITIONS_IN_FLIGHT, log -> mirror.flow()
+                                    .iterate(true, more -> !more, more -> search(log, deadlineMs)))
+                            .thenRun(() -> {
                                 HeldRecords ended = review.held()
                                         .minus(new HeldRecords(
                                                 logs.stream().anyMatch(Log::keepsDeleted),
@@ -155,13 +146,13 @@ final class HoldReview {
                                     empty.put(topic.name(), ended);
                                     reviews.remove(topic);
                                 }
-                                next.run();
                             });
-                },
-                () -> source.identity().confirm(List.copyOf(empty.keySet()), doubts -> {
+                })
+                .thenCompose(reviewed -> source.identity().confirm(empty.keySet()))
+                .thenApply(doubts -> {
                     empty.keySet().removeAll(doubts.keySet());
-                    then.accept(empty);
-                }));
+                    return empty;
+                });
     }
 
     /** Omits the partitions whose offsets are unknown. */
@@ -191,14 +182,13 @@ final class HoldReview {
                         .allMatch(key -> mirror.executor().elapsedMs() - sinceMs > Long.parseLong(configs.value(key)));
     }
 
-    /** Reads the source's log up to its first gap. The next round repeats a read that fails. */
-    private void search(Log log, long deadlineMs, Runnable done) {
+    /** One read of the search for the first gap in the source's log. Completes with whether another should follow. The next round repeats a read that fails. */
+    private CompletableFuture<Boolean> search(Log log, long deadlineMs) {
         long offset = log.nextOffset();
         if (log.hasGap() || offset >= log.range().endOffset || mirror.executor().elapsedMs() >= deadlineMs) {
-            done.run();
-            return;
+            return completedFuture(false);
         }
-        source.probes()
+        return source.probes()
                 .read(
                         log.id(),
                         offset,
@@ -206,15 +196,14 @@ final class HoldReview {
                         data -> {
                             Walk walk = BatchWalker.walk(RecordSlices.of(data), true);
                             if (walk.batches() == 0 || walk.nextOffset() <= offset) {
-                                done.run();
-                                return;
+                                return completedFuture(false);
                             }
                             if (walk.records() < walk.nextOffset() - Math.min(offset, walk.firstOffset())) {
                                 log.range().gapEnd = walk.nextOffset();
                             }
                             log.range().searchedOffset = walk.nextOffset();
-                            mirror.executor().post(() -> search(log, deadlineMs, done));
+                            return completedFuture(true);
                         },
-                        unavailable -> done.run());
+                        unavailable -> completedFuture(false));
     }
 }

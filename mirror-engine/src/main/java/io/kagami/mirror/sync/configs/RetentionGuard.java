@@ -1,7 +1,10 @@
 package io.kagami.mirror.sync.configs;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.TailSearch.Verdict;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
@@ -9,8 +12,9 @@ import io.kagami.mirror.sync.configs.core.HeldRecords;
 import io.kagami.mirror.sync.configs.core.RetentionRules;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Decides whether records that the source has deleted are deleted on the destination too. The deletion may come from a retention change that the
@@ -20,7 +24,7 @@ public final class RetentionGuard implements RetentionCheck {
     private static final long READ_PAUSE_MS = 200;
     private static final long RETRY_MS = 1000;
 
-    private record Check(String topic, BooleanSupplier wanted, Consumer<Verdict> then) {}
+    private record Check(String topic, BooleanSupplier wanted, CompletableFuture<Verdict> verdict) {}
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -47,16 +51,17 @@ public final class RetentionGuard implements RetentionCheck {
     }
 
     @Override
-    public void check(String topic, BooleanSupplier wanted, Consumer<Verdict> then) {
+    public CompletableFuture<Verdict> check(String topic, BooleanSupplier wanted) {
         if (keeps(topic)) {
-            then.accept(verdict(topic, true));
-            return;
+            return completedFuture(verdict(topic, true));
         }
-        waiting.add(new Check(topic, wanted, then));
+        Check check = new Check(topic, wanted, new CompletableFuture<>());
+        waiting.add(check);
         if (!busy) {
             busy = true;
             mirror.executor().post(this::read);
         }
+        return check.verdict();
     }
 
     @Override
@@ -72,14 +77,14 @@ public final class RetentionGuard implements RetentionCheck {
     }
 
     @Override
-    public void afterRestore(String topic, Consumer<Restored> then, Consumer<String> failed) {
-        sync.sourceConfigs().read(List.of(topic), found -> {
-            if (found.problems().isEmpty() || sync.sourceConfigs().isDenied(topic)) {
-                then.accept(new Restored(
-                        sync.afterRestore(topic), sync.held(topic, true).plus(new HeldRecords(keeps(topic), false))));
-            } else {
-                failed.accept(found.problems().get(0).text());
+    public CompletableFuture<Restored> afterRestore(String topic) {
+        return sync.sourceConfigs().read(List.of(topic)).thenApply(found -> {
+            if (!found.problems().isEmpty() && !sync.sourceConfigs().isDenied(topic)) {
+                throw new Refused(
+                        Errors.NETWORK_EXCEPTION.code(), found.problems().get(0).text());
             }
+            return new Restored(
+                    sync.afterRestore(topic), sync.held(topic, true).plus(new HeldRecords(keeps(topic), false)));
         });
     }
 
@@ -96,12 +101,13 @@ public final class RetentionGuard implements RetentionCheck {
                 .distinct()
                 .toList();
         boolean acceptsAll = mirror.config().syncs().destructiveConfigs();
-        sync.sourceConfigs().read(acceptsAll ? List.of() : topics, found -> source.identity()
-                .confirm(topics, doubts -> {
+        mirror.whenDone(
+                sync.sourceConfigs().read(acceptsAll ? List.of() : topics),
+                found -> mirror.whenDone(source.identity().confirm(topics), doubts -> {
                     for (Check check : batch) {
                         boolean fresh = acceptsAll || found.configs().containsKey(check.topic());
                         boolean valid = check.wanted().getAsBoolean() && !doubts.containsKey(check.topic());
-                        check.then().accept(valid ? verdict(check.topic(), fresh) : Verdict.UNKNOWN);
+                        check.verdict().complete(valid ? verdict(check.topic(), fresh) : Verdict.UNKNOWN);
                     }
                     mirror.executor()
                             .after(

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Determines the overrides with which mirror topics are created. A topic whose source configs cannot be read gets placeholders that keep every
@@ -43,9 +43,9 @@ public final class TopicOverrides {
         return List.copyOf(notes);
     }
 
-    /** {@code done} runs once with an entry for each topic, also when the source refuses. */
-    public void read(List<String> topics, Consumer<Map<String, Initial>> done) {
-        configs.read(topics, found -> {
+    /** Completes with an entry for each topic, also when the source refuses. */
+    public CompletableFuture<Map<String, Initial>> read(List<String> topics) {
+        return configs.read(topics).thenApply(found -> {
             DestinationConfigs blank = mirror.destinationConfigs(Map.of());
             Map<String, Initial> byTopic = new HashMap<>();
             Map<EffectiveConfigs, List<Change>> changes = new HashMap<>();
@@ -58,7 +58,7 @@ public final class TopicOverrides {
                 overrides.putAll(mirror.offloadOverrides(topic, overrides, Optional.ofNullable(source)));
                 byTopic.put(topic, new Initial(overrides, source == null ? unreadWarning(topic) : null));
             }
-            done.accept(byTopic);
+            return byTopic;
         });
     }
 

@@ -5,7 +5,6 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.cut.core.GroupOffsets;
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
@@ -164,7 +163,7 @@ public final class CoveredOffsets {
     }
 
     private CompletableFuture<Void> flush() {
-        return store.flush().acceptEither(new Flow(mirror.executor()).delay(STORE_MS), done -> {});
+        return store.flush().acceptEither(mirror.flow().delay(STORE_MS), done -> {});
     }
 
     /** Empty if there is no round. */

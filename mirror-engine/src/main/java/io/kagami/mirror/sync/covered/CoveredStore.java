@@ -82,7 +82,7 @@ public final class CoveredStore {
 
     public CoveredStore(MirrorContext mirror) {
         this.mirror = mirror;
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
         this.turns = new Flow.Gate(flow, 1);
     }
 

@@ -94,7 +94,7 @@ public final class CutOffsetReset {
             Predicate<String> lacksRoom) {
         this.mirror = mirror;
         this.synced = synced;
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
         this.commits = new OffsetCommits(mirror, leaders);
         this.isNew = isNew;
         this.lacksRoom = lacksRoom;

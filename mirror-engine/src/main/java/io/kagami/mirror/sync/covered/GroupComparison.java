@@ -1,9 +1,13 @@
 package io.kagami.mirror.sync.covered;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.start.core.StartOffsets;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.Standing;
@@ -15,6 +19,7 @@ import io.kagami.mirror.sync.offsets.SyncedGroups;
 import io.kagami.mirror.sync.offsets.core.GroupDifference;
 import io.kagami.mirror.sync.offsets.core.GroupRules;
 import io.kagami.mirror.sync.offsets.core.SyncedOffset;
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.Notice;
@@ -30,9 +35,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
@@ -85,38 +91,33 @@ public final class GroupComparison {
     }
 
     /**
-     * {@code done} gets every offset of the topics, or none if they cannot be read; {@link #differences} then gives the reason. It is called
+     * Completes with every offset of the topics, or none if they cannot be read; {@link #differences} then gives the reason. It succeeds
      * even if the comparison throws, because a failover waits for it.
      */
-    public void compare(Collection<LocalTopic> topics, Consumer<List<Row>> done) {
+    public CompletableFuture<List<Row>> compare(Collection<LocalTopic> topics) {
         Map<String, Uuid> ids = new HashMap<>();
         topics.forEach(topic -> ids.put(topic.name(), topic.topicId()));
         Set<String> forwarded = topics.stream()
                 .filter(topic -> topic.role().isOrWasForwarded())
                 .map(LocalTopic::name)
                 .collect(Collectors.toSet());
-        Consumer<Throwable> failed = failure -> {
+        Function<Throwable, CompletionStage<List<Row>>> failed = failure -> {
             ids.keySet().forEach(topic -> failures.put(topic, Texts.reason(failure)));
-            done.accept(List.of());
+            return completedFuture(List.of());
         };
-        attempt(() -> mirror.groups().standings(ids.keySet()), failed)
-                .ifPresent(standings -> mirror.onLoop(
-                        standings,
-                        groups -> attempt(() -> needingLogs(ids, groups), failed)
-                                .ifPresent(names -> leaders.statuses(
-                                        names,
-                                        statuses -> gaps.ranges(topics, ranges -> attempt(
-                                                        () -> remember(
-                                                                ids,
-                                                                rows(
-                                                                        ids,
-                                                                        groups,
-                                                                        statuses.byPartition(),
-                                                                        forwarded,
-                                                                        ranges)),
-                                                        failed)
-                                                .ifPresent(done)))),
-                        failed));
+        Function<Map<String, Standing>, CompletionStage<List<Row>>> compare =
+                groups -> leaders.statuses(needingLogs(ids, groups)).thenCompose(statuses -> gaps.ranges(topics)
+                        .thenApply(
+                                ranges -> remember(ids, rows(ids, groups, statuses.byPartition(), forwarded, ranges))));
+        return Flow.attempt(
+                        () -> Stages.branch(mirror.flow().on(mirror.groups().standings(ids.keySet())), compare, failed))
+                .exceptionallyCompose(bug -> {
+                    LOG.atError()
+                            .addKeyValue("mirror", mirror.name())
+                            .setCause(Causes.of(bug))
+                            .log("The comparison of group offsets failed");
+                    return failed.apply(bug);
+                });
     }
 
     /** Only an offset that differs from the source's is judged by the range of its log. */
@@ -129,19 +130,6 @@ public final class GroupComparison {
             }
         }));
         return topics;
-    }
-
-    private <T> Optional<T> attempt(Supplier<T> step, Consumer<Throwable> failed) {
-        try {
-            return Optional.of(step.get());
-        } catch (RuntimeException e) {
-            LOG.atError()
-                    .addKeyValue("mirror", mirror.name())
-                    .setCause(e)
-                    .log("The comparison of group offsets failed");
-            failed.accept(e);
-            return Optional.empty();
-        }
     }
 
     private List<Row> remember(Map<String, Uuid> ids, List<Row> rows) {

@@ -1,5 +1,7 @@
 package io.kagami.mirror.sync.covered;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
@@ -22,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -35,7 +36,7 @@ public final class OffsetClamp {
 
     private static final long RETRY_MS = 500;
 
-    private record Request(List<FinalLog> logs, long deadlineMs, Runnable done) {}
+    private record Request(List<FinalLog> logs, long deadlineMs, CompletableFuture<Void> done) {}
 
     private final MirrorContext mirror;
     private final PartitionLeaders leaders;
@@ -52,14 +53,16 @@ public final class OffsetClamp {
         this.synced = synced;
     }
 
-    public void clamp(List<FinalLog> logs, Runnable done) {
+    public CompletableFuture<Void> clamp(List<FinalLog> logs) {
         List<FinalLog> withGroups =
                 logs.stream().filter(log -> synced.has(log.id().topicId())).toList();
         if (withGroups.isEmpty()) {
-            done.run();
-            return;
+            return completedFuture(null);
         }
-        add(new Request(withGroups, mirror.executor().elapsedMs() + PATIENCE_MS, done));
+        Request request =
+                new Request(withGroups, mirror.executor().elapsedMs() + PATIENCE_MS, new CompletableFuture<>());
+        add(request);
+        return request.done();
     }
 
     private void add(Request request) {
@@ -85,33 +88,9 @@ public final class OffsetClamp {
         // For each log, the offsets that have yet to go back.
         Map<FinalLog, Integer> unset = new HashMap<>();
         Map<String, String> reasons = new HashMap<>();
-        Runnable done = () -> {
-            running = false;
-            for (Request request : requests) {
-                if (mirror.executor().elapsedMs() < request.deadlineMs()
-                        && request.logs().stream().anyMatch(log -> unset.getOrDefault(log, 0) > 0)) {
-                    mirror.executor().after(RETRY_MS, () -> add(request));
-                } else {
-                    request.logs().stream()
-                            .map(log -> log.id().topic())
-                            .filter(reasons::containsKey)
-                            .forEach(topic -> failures.put(topic, reasons.get(topic)));
-                    request.done().run();
-                }
-            }
-            next();
-        };
-        Consumer<Throwable> failed = failure -> {
-            topics.keySet().forEach(topic -> reasons.put(topic, Texts.reason(failure)));
-            logs.values().stream()
-                    .flatMap(List::stream)
-                    .filter(log -> covered.goesBack(log.id().topic()))
-                    .forEach(log -> unset.put(log, 1));
-            done.run();
-        };
-        mirror.onLoop(
-                mirror.groups().standings(topics.keySet()),
-                groups -> {
+        CompletableFuture<Void> flushed = mirror.flow()
+                .on(mirror.groups().standings(topics.keySet()))
+                .thenCompose(groups -> {
                     OffsetCommits commits = new OffsetCommits(mirror, leaders);
                     // Once for each group: matching the longest ID takes milliseconds.
                     Map<String, Boolean> selected = new HashMap<>();
@@ -128,14 +107,39 @@ public final class OffsetClamp {
                                     unset);
                         }
                     }));
-                    CompletableFuture<Void> flushed = commits.run().thenCompose(refusals -> {
-                        refusals.forEach(
-                                each -> reasons.put(each.topic(), each.notice().text()));
-                        return mirror.groups().flush();
-                    });
-                    mirror.onLoop(flushed, durable -> done.run(), failed);
-                },
-                failed);
+                    return commits.run();
+                })
+                .thenCompose(refusals -> {
+                    refusals.forEach(
+                            each -> reasons.put(each.topic(), each.notice().text()));
+                    return mirror.groups().flush();
+                });
+        mirror.onLoop(flushed, durable -> end(requests, unset, reasons), failure -> {
+            topics.keySet().forEach(topic -> reasons.put(topic, Texts.reason(failure)));
+            logs.values().stream()
+                    .flatMap(List::stream)
+                    .filter(log -> covered.goesBack(log.id().topic()))
+                    .forEach(log -> unset.put(log, 1));
+            end(requests, unset, reasons);
+        });
+    }
+
+    /** Repeats the requests whose offsets have yet to go back, until their deadlines. */
+    private void end(List<Request> requests, Map<FinalLog, Integer> unset, Map<String, String> reasons) {
+        running = false;
+        for (Request request : requests) {
+            if (mirror.executor().elapsedMs() < request.deadlineMs()
+                    && request.logs().stream().anyMatch(log -> unset.getOrDefault(log, 0) > 0)) {
+                mirror.executor().after(RETRY_MS, () -> add(request));
+            } else {
+                request.logs().stream()
+                        .map(log -> log.id().topic())
+                        .filter(reasons::containsKey)
+                        .forEach(topic -> failures.put(topic, reasons.get(topic)));
+                request.done().complete(null);
+            }
+        }
+        next();
     }
 
     private void decide(

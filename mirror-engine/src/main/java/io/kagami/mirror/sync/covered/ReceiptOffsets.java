@@ -1,14 +1,15 @@
 package io.kagami.mirror.sync.covered;
 
+import io.kagami.mirror.loop.Pending;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.sync.covered.GroupComparison.Row;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -16,24 +17,22 @@ import java.util.stream.Collectors;
  * share the next. Used on the mirror's loop only.
  */
 public final class ReceiptOffsets {
-    private record Request(LocalTopic topic, Consumer<List<Row>> done) {}
 
-    private final BiConsumer<Collection<LocalTopic>, Consumer<List<Row>>> comparison;
-    private final List<Request> waiting = new ArrayList<>();
+    private final Function<Collection<LocalTopic>, CompletableFuture<List<Row>>> comparison;
+    private final List<Pending<LocalTopic, List<Row>>> waiting = new ArrayList<>();
     private final Executor loop;
     private boolean running;
 
-    /** @param comparison must always call its consumer */
-    public ReceiptOffsets(BiConsumer<Collection<LocalTopic>, Consumer<List<Row>>> comparison, Executor loop) {
+    public ReceiptOffsets(Function<Collection<LocalTopic>, CompletableFuture<List<Row>>> comparison, Executor loop) {
         this.loop = loop;
         this.comparison = comparison;
     }
 
-    public void read(LocalTopic topic, Consumer<List<Row>> done) {
-        waiting.add(new Request(topic, done));
-        if (waiting.size() == 1) {
+    public CompletableFuture<List<Row>> read(LocalTopic topic) {
+        if (waiting.isEmpty()) {
             loop.execute(this::next);
         }
+        return Pending.enqueue(topic, waiting::add);
     }
 
     private void next() {
@@ -41,16 +40,16 @@ public final class ReceiptOffsets {
             return;
         }
         running = true;
-        List<Request> requests = List.copyOf(waiting);
+        List<Pending<LocalTopic, List<Row>>> requests = List.copyOf(waiting);
         waiting.clear();
-        comparison.accept(requests.stream().map(Request::topic).toList(), rows -> {
-            running = false;
-            Map<String, List<Row>> byTopic =
-                    rows.stream().collect(Collectors.groupingBy(row -> row.at().topic()));
-            // A task for each, so that one that throws does not drop the others.
-            requests.forEach(request -> loop.execute(() ->
-                    request.done().accept(byTopic.getOrDefault(request.topic().name(), List.of()))));
-            loop.execute(this::next);
-        });
+        CompletableFuture<Map<String, List<Row>>> byTopic = comparison
+                .apply(Pending.requests(requests))
+                .whenComplete((rows, failure) -> {
+                    running = false;
+                    loop.execute(this::next);
+                })
+                .thenApply(rows -> rows.stream()
+                        .collect(Collectors.groupingBy(row -> row.at().topic())));
+        Pending.serve(requests, byTopic, (rows, topic) -> rows.getOrDefault(topic.name(), List.of()));
     }
 }

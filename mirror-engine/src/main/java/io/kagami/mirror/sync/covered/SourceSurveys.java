@@ -1,5 +1,7 @@
 package io.kagami.mirror.sync.covered;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.loop.Stages;
@@ -23,14 +25,13 @@ import org.apache.kafka.common.protocol.Errors;
 record SourceSurveys(MirrorContext mirror, SourceCluster source) {
     /** Completes with {@link SourceSurvey#FAILED} without the source's metadata, which {@link SourceCluster} reports itself. */
     CompletableFuture<SourceSurvey> read(List<LocalTopic> topics, long atMs) {
-        return Stages.of(result -> mirror.whenDone(
+        return Stages.branch(
                 TopicListing.read(mirror, source, topics),
-                listing -> readEnds(topics, listing, atMs, result),
-                failure -> result.complete(SourceSurvey.FAILED)));
+                listing -> readEnds(topics, listing, atMs),
+                failure -> completedFuture(SourceSurvey.FAILED));
     }
 
-    private void readEnds(
-            List<LocalTopic> topics, TopicListing listing, long atMs, CompletableFuture<SourceSurvey> result) {
+    private CompletableFuture<SourceSurvey> readEnds(List<LocalTopic> topics, TopicListing listing, long atMs) {
         Map<String, LocalTopic> local = topics.stream().collect(Collectors.toMap(LocalTopic::name, topic -> topic));
         Map<String, Integer> counts = new HashMap<>();
         List<SourceKey> keys = new ArrayList<>(SourceKey.of(topics));
@@ -51,10 +52,10 @@ record SourceSurveys(MirrorContext mirror, SourceCluster source) {
                 }
             }
         }
-        EndOffsets.read(source, keys, read -> {
+        return EndOffsets.read(source, keys).thenApply(read -> {
             Map<PartitionName, Long> ends = new HashMap<>();
             read.forEach((key, end) -> ends.put(new PartitionName(key.topic(), key.partition()), end.offset()));
-            result.complete(new SourceSurvey(atMs, listing.extent() == TopicListing.Extent.ALL, counts, ends));
+            return new SourceSurvey(atMs, listing.extent() == TopicListing.Extent.ALL, counts, ends);
         });
     }
 }

@@ -4,7 +4,6 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.StreamsTopics;
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.sync.offsets.SyncedGroups;
 import io.kagami.protocol.platform.Tasks;
@@ -114,7 +113,7 @@ final class ChangelogOwners {
                 .filter(id -> !synced.isAbsent(new SyncedOffsets.Key(group, id.topicId(), id.partition())))
                 .map(id -> id.at())
                 .toList();
-        return new Flow(mirror.executor())
+        return mirror.flow()
                 .on(mirror.groups().standing(group, partitions))
                 .handle((standing, failure) -> failure != null
                         || standing.offsets().isEmpty()

@@ -1,5 +1,8 @@
 package io.kagami.mirror.sync.moves;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.TopicOrigins;
@@ -19,7 +22,6 @@ import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.source.SourceMembers;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.sync.offsets.SyncedGroups;
-import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.UnusableListing;
 import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
@@ -35,7 +37,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -77,7 +78,7 @@ public final class Changelogs {
         this.source = source;
         this.leaders = leaders;
         this.synced = synced;
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
     }
 
     /** Lists the source's topics and groups, unless a recent listing began at or after that time. Fails if the source is unreachable. */
@@ -86,38 +87,24 @@ public final class Changelogs {
         if (listing == null
                 || listing.isCompletedExceptionally()
                 || listingStartedAtMs < Math.max(notBeforeMs, nowMs - RELIST_MS)) {
-            CompletableFuture<Void> result = new CompletableFuture<>();
-            listing = result;
             listingStartedAtMs = nowMs;
-            source.metadata(null, metadata -> listGroups(result), failure -> {
-                if (failure instanceof UnusableListing) {
-                    listGroups(result);
-                } else {
-                    result.completeExceptionally(failure);
-                }
-            });
+            listing = Stages.branch(
+                    source.metadata(null),
+                    metadata -> listGroups(),
+                    failure -> failure instanceof UnusableListing ? listGroups() : failedFuture(failure));
         }
         return listing;
     }
 
-    private void listGroups(CompletableFuture<Void> result) {
+    private CompletableFuture<Void> listGroups() {
         if (names().isEmpty()) {
-            result.complete(null);
-            return;
+            return completedFuture(null);
         }
-        mirror.onLoop(
-                new SourceMembers(flow, source).groupIds(),
-                groups -> {
-                    sourceGroups = groups;
-                    result.complete(null);
-                },
-                failure -> {
-                    LOG.atInfo()
-                            .addKeyValue("mirror", mirror.name())
-                            .addKeyValue("reason", Texts.reason(failure))
-                            .log("Cannot list the source's groups, so a group may wait for another group's changelog");
-                    result.complete(null);
-                });
+        return Stages.accept(
+                new SourceMembers(flow, source).groupIds(), groups -> sourceGroups = groups, failure -> LOG.atInfo()
+                        .addKeyValue("mirror", mirror.name())
+                        .addKeyValue("reason", Texts.reason(failure))
+                        .log("Cannot list the source's groups, so a group may wait for another group's changelog"));
     }
 
     private Set<String> names() {
@@ -144,36 +131,28 @@ public final class Changelogs {
      *
      * @param leftAtMs since when the groups cannot have created a changelog on the source
      */
-    void verify(Set<String> groups, Start start, long leftAtMs, Consumer<Map<String, String>> done) {
+    CompletableFuture<Map<String, String>> verify(Set<String> groups, Start start, long leftAtMs) {
         if (groups.isEmpty()) {
-            done.accept(Map.of());
-            return;
+            return completedFuture(Map.of());
         }
-        report(
-                groups,
-                flow.on(list(leftAtMs)).thenCompose(current -> {
-                    ChangelogOwners owners = new ChangelogOwners(mirror, synced, names(), groups, sourceGroups);
-                    return endOffsets(copies(owners))
-                            .thenCompose(ends -> judge(
-                                    owners,
-                                    (topic, part) -> reaches(
-                                            part,
-                                            ends.get(SourceKey.of(
-                                                    topic, part.id().partition()))),
-                                    (topic, receipt) -> verifyStopped(topic, receipt, ends)))
-                            .thenCompose(reasons -> withReadOnly(reasons, owners, start));
-                }),
-                done);
+        return report(groups, flow.on(list(leftAtMs)).thenCompose(current -> {
+            ChangelogOwners owners = new ChangelogOwners(mirror, synced, names(), groups, sourceGroups);
+            return endOffsets(copies(owners))
+                    .thenCompose(ends -> judge(
+                            owners,
+                            (topic, part) -> reaches(
+                                    part, ends.get(SourceKey.of(topic, part.id().partition()))),
+                            (topic, receipt) -> verifyStopped(topic, receipt, ends)))
+                    .thenCompose(reasons -> withReadOnly(reasons, owners, start));
+        }));
     }
 
     /** Nothing else refreshes the source's leaders of a topic that this mirror does not fetch. */
     private CompletableFuture<Map<SourceKey, EndOffsets.End>> endOffsets(List<LocalTopic> topics) {
         return topics.isEmpty()
                 ? CompletableFuture.completedFuture(Map.of())
-                : Stages.of(ends -> source.metadata(
-                        topics.stream().map(LocalTopic::name).toList(),
-                        current -> EndOffsets.read(source, SourceKey.of(topics), ends::complete),
-                        ends::completeExceptionally));
+                : source.metadata(topics.stream().map(LocalTopic::name).toList())
+                        .thenCompose(current -> EndOffsets.read(source, SourceKey.of(topics)));
     }
 
     private static boolean reaches(PartitionStatus part, EndOffsets.End end) {
@@ -209,7 +188,7 @@ public final class Changelogs {
     }
 
     /** As {@link #verify}, from the last listing, the last fetches and the receipts. It sends nothing to the source. */
-    void recall(Set<String> groups, Start start, GroupsAtStop.Kind kind, Consumer<Map<String, String>> done) {
+    CompletableFuture<Map<String, String>> recall(Set<String> groups, Start start, GroupsAtStop.Kind kind) {
         Set<String> names = names();
         mirror.topicNames().stream().filter(StreamsTopics::isChangelog).forEach(names::add);
         if (kind == GroupsAtStop.Kind.CONSISTENT) {
@@ -224,7 +203,7 @@ public final class Changelogs {
         Set<String> others = new HashSet<>(sourceGroups);
         others.addAll(synced.groupsOf(names.isEmpty() ? List.of() : mirror.topicNames()));
         ChangelogOwners owners = new ChangelogOwners(mirror, synced, names, groups, others);
-        report(
+        return report(
                 groups,
                 judge(
                                 owners,
@@ -236,8 +215,7 @@ public final class Changelogs {
                                                                 .sourceEnd()
                                                                 .offset()),
                                 (topic, receipt) -> recallStopped(topic, receipt, kind))
-                        .thenCompose(reasons -> withReadOnly(reasons, owners, start)),
-                done);
+                        .thenCompose(reasons -> withReadOnly(reasons, owners, start)));
     }
 
     /** A refused write ends Kafka Streams after it has written other results, which it then repeats. */
@@ -282,13 +260,11 @@ public final class Changelogs {
                 || receipt.partitions().stream().anyMatch(part -> part.recordsBehind() > 0);
     }
 
-    private void report(
-            Set<String> groups, CompletableFuture<Map<String, String>> reasons, Consumer<Map<String, String>> done) {
-        mirror.whenDone(
-                reasons,
-                done,
-                failure -> done.accept(
-                        groups.stream().collect(Collectors.toMap(group -> group, group -> Texts.reason(failure)))));
+    /** A failure becomes the reason of every group. The result completes on the loop. */
+    private CompletableFuture<Map<String, String>> report(
+            Set<String> groups, CompletableFuture<Map<String, String>> reasons) {
+        return flow.resume(reasons).exceptionally(failure -> groups.stream()
+                .collect(Collectors.toMap(group -> group, group -> Texts.reason(failure))));
     }
 
     /** Omits pushed topics, of which the source has the copy. */
@@ -343,8 +319,7 @@ public final class Changelogs {
                             .ifPresent(problem -> problems.put(topic.name(), problem))))
                     .exceptionally(failure -> {
                         stopped.forEach(topic -> problems.put(
-                                topic.name(),
-                                "is stopped, and its receipt cannot be read: " + Texts.reason(Causes.of(failure))));
+                                topic.name(), "is stopped, and its receipt cannot be read: " + Texts.reason(failure)));
                         return null;
                     }));
         }

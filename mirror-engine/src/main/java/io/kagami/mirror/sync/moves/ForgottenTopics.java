@@ -4,7 +4,6 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.role.TopicRole;
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.TargetClient;
@@ -46,7 +45,7 @@ final class ForgottenTopics {
     ForgottenTopics(MirrorContext mirror, SourceCluster source) {
         this.mirror = mirror;
         this.source = source;
-        this.onSource = new TargetGroups(new TargetClient(new Flow(mirror.executor()), source));
+        this.onSource = new TargetGroups(new TargetClient(mirror.flow(), source));
     }
 
     /** Whether no mirror has ever copied the topic, and the operator has not excluded it. */
@@ -72,8 +71,8 @@ final class ForgottenTopics {
         if (due || !own.equals(checked)) {
             checked = own;
             recheckAtMs = mirror.executor().elapsedMs() + RECHECK_MS;
-            source.metadata(
-                    own,
+            mirror.whenDone(
+                    source.metadata(own),
                     metadata -> onBothClusters = own.stream()
                             .filter(name -> isNamesake(metadata.topics().get(name)))
                             .toList(),

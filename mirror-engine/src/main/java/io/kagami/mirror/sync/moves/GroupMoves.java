@@ -2,7 +2,6 @@ package io.kagami.mirror.sync.moves;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
 import io.kagami.mirror.source.SourceCluster;
@@ -77,7 +76,7 @@ public final class GroupMoves {
         this.mirror = mirror;
         this.source = source;
         this.sync = sync;
-        this.members = new SourceMembers(new Flow(mirror.executor()), source);
+        this.members = new SourceMembers(mirror.flow(), source);
         this.marks = new WriteBackMarks(mirror, synced);
         this.writeBack = new OffsetWriteBack(mirror, source, sync, synced, marks);
         this.deltas = mirror.cluster().topicDeltas(mirror.name());
@@ -173,9 +172,8 @@ public final class GroupMoves {
         members.of(groups, found -> onMembers(arrivals, found));
         if (!waiting.isEmpty() && source.isReachable() && mirror.executor().elapsedMs() >= refreshAtMs) {
             refreshAtMs = Long.MAX_VALUE;
-            sync.only(
-                    Set.copyOf(waiting.keySet()),
-                    false,
+            mirror.whenDone(
+                    sync.only(Set.copyOf(waiting.keySet()), false),
                     inexact -> refreshAtMs = mirror.executor().elapsedMs() + REFRESH_MS);
         }
     }
@@ -190,7 +188,7 @@ public final class GroupMoves {
             }
             shared.remove(group);
             if (arrival == null) {
-                writeBack.onAbsent(group, () -> busy.remove(group));
+                mirror.whenDone(writeBack.onAbsent(group), done -> busy.remove(group));
             } else if (arrival.admitted()) {
                 watch(group, arrival, onSource);
             } else if (!empty) {
@@ -212,12 +210,13 @@ public final class GroupMoves {
                 leftAtMs.putIfAbsent(group, mirror.executor().elapsedMs());
                 lastLeftAtMs = Math.max(lastLeftAtMs, leftAtMs.get(group));
             }
-            changelogs.verify(ready, startOf(ready, Set.of()), lastLeftAtMs, reasons -> {
+            mirror.whenDone(changelogs.verify(ready, startOf(ready, Set.of()), lastLeftAtMs), reasons -> {
                 reasons.forEach(this::keepWaiting);
                 ready.removeAll(reasons.keySet());
                 if (!ready.isEmpty()) {
-                    writeBack.yieldConflicts(
-                            ready, () -> sync.only(ready, true, inexact -> onSynced(ready, arrivals, inexact)));
+                    mirror.whenDone(
+                            writeBack.yieldConflicts(ready).thenCompose(yielded -> sync.only(ready, true)),
+                            inexact -> onSynced(ready, arrivals, inexact));
                 }
             });
         }
@@ -228,7 +227,7 @@ public final class GroupMoves {
             admit(group, false);
         } else if (onSource.presence() == Presence.EMPTY) {
             writeBack.track(group, arrival.topics());
-            writeBack.write(group, () -> busy.remove(group));
+            mirror.whenDone(writeBack.write(group), done -> busy.remove(group));
         } else {
             busy.remove(group);
         }
@@ -252,7 +251,7 @@ public final class GroupMoves {
 
     /** A member may have joined during the sync. The coordinators are looked up again, because a deposed one would not know. */
     private void admitIfEmpty(List<String> synced, Map<String, Arrival> arrivals) {
-        new SourceMembers(new Flow(mirror.executor()), source)
+        new SourceMembers(mirror.flow(), source)
                 .of(
                         synced,
                         found -> found.forEach((group, onSource) -> {

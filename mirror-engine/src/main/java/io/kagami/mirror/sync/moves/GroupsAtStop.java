@@ -2,7 +2,6 @@ package io.kagami.mirror.sync.moves;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
 import io.kagami.mirror.source.SourceCluster;
@@ -20,7 +19,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -80,27 +78,29 @@ public final class GroupsAtStop {
     }
 
     /** Why each of the forwarded topics must not be drained yet. Its drain would start the waiting members at once. */
-    public void obstacles(List<String> topics, long drainStartedAtMs, Consumer<Map<String, Notice>> done) {
+    public CompletableFuture<Map<String, Notice>> obstacles(List<String> topics, long drainStartedAtMs) {
         Set<String> groups = groupsOf(topics);
-        changelogs.verify(groups, moves.startOf(groups, topics), drainStartedAtMs, reasons -> {
-            Map<String, Notice> obstacles = new HashMap<>();
-            for (String topic : topics) {
-                if (!reasons.isEmpty() && isForwarded(topic)) {
-                    Map<String, String> own = new TreeMap<>(reasons);
-                    own.keySet().retainAll(groupsOf(List.of(topic)));
-                    GroupMoves.notice(StatusCode.CHANGELOGS_INCOMPLETE, own)
-                            .ifPresent(notice -> obstacles.put(topic, notice));
-                }
-            }
-            done.accept(obstacles);
-        });
+        return changelogs
+                .verify(groups, moves.startOf(groups, topics), drainStartedAtMs)
+                .thenApply(reasons -> {
+                    Map<String, Notice> obstacles = new HashMap<>();
+                    for (String topic : topics) {
+                        if (!reasons.isEmpty() && isForwarded(topic)) {
+                            Map<String, String> own = new TreeMap<>(reasons);
+                            own.keySet().retainAll(groupsOf(List.of(topic)));
+                            GroupMoves.notice(StatusCode.CHANGELOGS_INCOMPLETE, own)
+                                    .ifPresent(notice -> obstacles.put(topic, notice));
+                        }
+                    }
+                    return obstacles;
+                });
     }
 
     /** Updates what {@link #find} knows of the source. */
-    public void refresh(List<String> topics, Runnable done) {
+    public CompletableFuture<?> refresh(List<String> topics) {
         Set<String> groups = groupsOf(topics);
-        changelogs.verify(
-                groups, moves.startOf(groups, topics), mirror.executor().elapsedMs(), reasons -> done.run());
+        return changelogs.verify(
+                groups, moves.startOf(groups, topics), mirror.executor().elapsedMs());
     }
 
     /** It does not need the source, and never fails. */
@@ -114,17 +114,17 @@ public final class GroupsAtStop {
                         .flatMap(name -> mirror.cluster().topic(name).stream())
                         .anyMatch(topic ->
                                 topic.role().isOrWasForwarded() && !topic.role().wasDrained());
-        return Stages.of(result -> changelogs.recall(groups, moves.startOf(groups, topics), kind, reasons -> {
+        return changelogs.recall(groups, moves.startOf(groups, topics), kind).thenApply(reasons -> {
             warnings.addAll(notices(groups, unlisted, reasons));
-            result.complete(new Findings(warnings, topic -> {
+            return new Findings(warnings, topic -> {
                 Set<String> readers = synced.groupsOf(List.of(topic));
                 arrivals.keySet().stream()
                         .filter(group -> arrivals.get(group).topics().contains(topic))
                         .forEach(readers::add);
                 readers.retainAll(groups);
                 return notices(readers, unlisted, reasons);
-            }));
-        }));
+            });
+        });
     }
 
     private static List<Notice> notices(Set<String> groups, boolean unlisted, Map<String, String> reasons) {
@@ -165,7 +165,7 @@ public final class GroupsAtStop {
     }
 
     /** Completes the {@link #differences} of stopped topics, also of those that an earlier coordinator has stopped. */
-    public void prepareReceipts(Collection<LocalTopic> topics, Runnable done) {
+    public CompletableFuture<?> prepareReceipts(Collection<LocalTopic> topics) {
         Map<Boolean, List<String>> inherited = topics.stream()
                 .filter(topic -> !stops.containsKey(topic.name()))
                 .collect(Collectors.partitioningBy(
@@ -173,11 +173,8 @@ public final class GroupsAtStop {
                         Collectors.mapping(LocalTopic::name, Collectors.toList())));
         findAgain(inherited.get(true), Kind.CONSISTENT);
         findAgain(inherited.get(false), Kind.INHERITED);
-        Tasks.all(topics.stream()
-                        .map(topic -> stops.get(topic.name()))
-                        .distinct()
-                        .toList())
-                .thenRun(done);
+        return Tasks.all(
+                topics.stream().map(topic -> stops.get(topic.name())).distinct().toList());
     }
 
     public List<Notice> differences(String topic) {

@@ -2,7 +2,6 @@ package io.kagami.mirror.sync.moves;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceMembers;
@@ -92,7 +91,7 @@ public final class GroupsOnSource {
         }
         if (read == null || (read.isDone() && mirror.executor().elapsedMs() >= startedAtMs + REUSE_MS)) {
             startedAtMs = mirror.executor().elapsedMs();
-            read = new SourceMembers(new Flow(mirror.executor()), source)
+            read = new SourceMembers(mirror.flow(), source)
                     .ofAll(selected::matches, synced.groupsOf(topics))
                     .thenCompose(this::resolveRebalances)
                     .thenApply(groups -> {
@@ -143,7 +142,7 @@ public final class GroupsOnSource {
     /** Gives each rebalancing group the topics of its last known subscription and of its offsets. */
     private CompletableFuture<Map<String, Members>> resolveRebalances(Map<String, Members> groups) {
         remember(groups);
-        TargetGroups onSource = new TargetGroups(new TargetClient(new Flow(mirror.executor()), source));
+        TargetGroups onSource = new TargetGroups(new TargetClient(mirror.flow(), source));
         List<String> rebalancing = groups.keySet().stream()
                 .filter(group -> groups.get(group).presence() == Presence.REBALANCING)
                 .toList();

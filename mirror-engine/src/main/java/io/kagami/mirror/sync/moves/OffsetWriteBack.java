@@ -1,9 +1,12 @@
 package io.kagami.mirror.sync.moves;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.SyncedOffsets;
@@ -87,7 +90,7 @@ final class OffsetWriteBack {
         this.sync = sync;
         this.synced = synced;
         this.mirror = mirror;
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
         this.onSource = new TargetGroups(new TargetClient(flow, source));
     }
 
@@ -123,17 +126,12 @@ final class OffsetWriteBack {
     }
 
     /** Makes the next sync apply the source's offsets, also lower ones. The groups must have given up their partitions. */
-    void yieldConflicts(Set<String> idle, Runnable done) {
+    CompletableFuture<Void> yieldConflicts(Set<String> idle) {
         Map<SyncedOffsets.Key, SyncedOffset> pending = takeUnstored();
         idle.forEach(group -> pending.putAll(conflicts.getOrDefault(group, Map.of())));
         // After a failure, the conflicts keep their groups waiting.
-        mirror.whenDone(
-                sync.store(pending),
-                stored -> {
-                    conflicts.keySet().removeAll(idle);
-                    done.run();
-                },
-                failure -> done.run());
+        return Stages.accept(
+                flow.resume(sync.store(pending)), stored -> conflicts.keySet().removeAll(idle), failure -> {});
     }
 
     void clear() {
@@ -149,54 +147,38 @@ final class OffsetWriteBack {
     }
 
     /** Ends the tracking of a group that a poll has omitted, once its coordinator confirms that the members have left. */
-    void onAbsent(String group, Runnable done) {
+    CompletableFuture<Void> onAbsent(String group) {
         Moved moved = groups.get(group);
         if (moved == null) {
-            done.run();
-            return;
+            return completedFuture(null);
         }
-        mirror.onLoop(
-                mirror.groups().standing(group, partitions(moved)),
-                standing -> {
-                    if (standing.subscribed().isEmpty()
-                            || !mirror.config().syncs().groups().matches(group)) {
-                        finish(group, done);
-                    } else {
-                        done.run();
-                    }
-                },
-                failure -> {
-                    onFailure(group, moved, failure);
-                    done.run();
-                });
+        return Stages.branch(
+                flow.on(mirror.groups().standing(group, partitions(moved))),
+                standing -> standing.subscribed().isEmpty()
+                                || !mirror.config().syncs().groups().matches(group)
+                        ? finish(group)
+                        : completedFuture(null),
+                failure -> Stages.after(() -> onFailure(group, moved, failure)));
     }
 
     /** Writes what the last member committed as it left. A retry could overwrite the progress of a group that has moved back since. */
-    private void finish(String group, Runnable done) {
-        write(group, () -> {
+    private CompletableFuture<Void> finish(String group) {
+        return write(group).thenCompose(written -> {
             forget(group);
-            yieldConflicts(Set.of(group), done);
+            return yieldConflicts(Set.of(group));
         });
     }
 
-    void write(String group, Runnable done) {
+    CompletableFuture<Void> write(String group) {
         Moved moved = groups.get(group);
         if (moved == null || hasConflict(group) || mirror.executor().elapsedMs() < moved.retryAtMs) {
-            done.run();
-            return;
+            return completedFuture(null);
         }
-
-        mirror.onLoop(
-                flow.on(mirror.groups().standing(group, partitions(moved)))
-                        .thenCompose(standing -> commit(group, moved, standing.offsets())),
-                written -> {
-                    failures.remove(group);
-                    done.run();
-                },
-                failure -> {
-                    onFailure(group, moved, failure);
-                    done.run();
-                });
+        return Stages.accept(
+                flow.on(flow.on(mirror.groups().standing(group, partitions(moved)))
+                        .thenCompose(standing -> commit(group, moved, standing.offsets()))),
+                written -> failures.remove(group),
+                failure -> onFailure(group, moved, failure));
     }
 
     private List<PartitionName> partitions(Moved moved) {

@@ -122,7 +122,7 @@ public final class CommitTail {
             return;
         }
         running = true;
-        sync.triggered(groups, new GroupSync.Trigger(sinceMs, atMs, topics, connections), missed -> {
+        mirror.whenDone(sync.triggered(groups, new GroupSync.Trigger(sinceMs, atMs, topics, connections)), missed -> {
             running = false;
             dueAtMs = nowMs + Math.max(EVERY_MS, Math.min(EVERY_MS_MAX, EVERY_MS_PER_GROUP * groups.size()));
             if (missed && !closed) {

@@ -1,5 +1,7 @@
 package io.kagami.mirror.sync.offsets;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
@@ -16,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,19 +44,18 @@ public record GapOffsets(MirrorContext mirror, PartitionLeaders leaders) {
         return topic.role().lastStop().hasOffsetGap();
     }
 
-    public void ranges(Collection<LocalTopic> topics, Consumer<Ranges> then) {
+    public CompletableFuture<Ranges> ranges(Collection<LocalTopic> topics) {
         List<LocalTopic> skipping = topics.stream().filter(GapOffsets::hasGap).toList();
         if (skipping.isEmpty()) {
-            then.accept(new Ranges(Map.of()));
-            return;
+            return completedFuture(new Ranges(Map.of()));
         }
-        leaders.stopReports(skipping, reports -> {
+        return leaders.stopReports(skipping).thenApply(reports -> {
             Map<PartitionName, StopReport> stops = new HashMap<>();
             reports.stream()
                     .filter(report -> report.position() != null && report.marks() != null)
                     .forEach(report -> stops.put(
                             new PartitionName(report.id().topic(), report.id().partition()), report));
-            then.accept(new Ranges(stops));
+            return new Ranges(stops);
         });
     }
 
@@ -72,7 +72,7 @@ public record GapOffsets(MirrorContext mirror, PartitionLeaders leaders) {
             return CompletableFuture.completedFuture(null);
         }
         Set<String> topics = logs.keySet().stream().map(PartitionName::topic).collect(Collectors.toSet());
-        Flow flow = new Flow(mirror.executor());
+        Flow flow = mirror.flow();
         return flow.on(mirror.groups().standings(topics))
                 .thenCompose(groups -> {
                     OffsetCommits commits = new OffsetCommits(mirror, leaders);

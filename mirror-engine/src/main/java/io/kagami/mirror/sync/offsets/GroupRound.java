@@ -5,7 +5,6 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
@@ -14,8 +13,8 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConnections;
 import io.kagami.mirror.source.SourceFaults;
 import io.kagami.mirror.source.SourceGroups;
+import io.kagami.mirror.source.SourceGroups.Listing;
 import io.kagami.mirror.source.SourceGroups.Offsets;
-import io.kagami.mirror.source.SourceGroups.Unsupported;
 import io.kagami.mirror.source.SourceIdentity;
 import io.kagami.mirror.status.LogStatus;
 import io.kagami.mirror.sync.core.GroupPlan;
@@ -34,7 +33,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
@@ -75,16 +74,12 @@ final class GroupRound implements SourceGroups.Reader {
         }
     }
 
-    /** @param complete whether all of the source's coordinators have responded */
-    record Listing(Map<String, Unsupported> unsupported, boolean complete) {}
-
     private final Context context;
     private final RoundScope scope;
     private final Purpose purpose;
     private final TopicSelector selected;
     private final GroupProblems problems = new GroupProblems();
     private final PlanWriter writer;
-    private final CompletableFuture<Listing> ended = new CompletableFuture<>();
 
     private final Set<String> read = new HashSet<>();
     private final Set<String> denied = new TreeSet<>();
@@ -149,44 +144,44 @@ final class GroupRound implements SourceGroups.Reader {
                                 && !entry.equals(TopicSelector.ALL)
                                 && selected.matches(entry))
                         .toList();
-        query(scope.known().keySet().stream().filter(selected::matches), literal)
-                .read();
-        return ended.thenCompose(listing -> {
-            denied.forEach(this::reportDenied);
-            if (!listing.complete()) {
-                faults.deniedGroups().stream().filter(selected::matches).forEach(denied::add);
-            }
-            faults.deniedGroups(denied);
-            return context.unsynced()
-                    .endRound(scope, listing, problems)
-                    .exceptionally(writer::notStored)
-                    .thenCompose(stored -> expire(listing));
-        });
+        return query(scope.known().keySet().stream().filter(selected::matches), literal)
+                .read()
+                .thenCompose(listing -> {
+                    denied.forEach(this::reportDenied);
+                    if (!listing.complete()) {
+                        faults.deniedGroups().stream().filter(selected::matches).forEach(denied::add);
+                    }
+                    faults.deniedGroups(denied);
+                    return context.unsynced()
+                            .endRound(scope, listing, problems)
+                            .exceptionally(writer::notStored)
+                            .thenCompose(stored -> expire(listing));
+                });
     }
 
     CompletableFuture<Void> syncNamed(Set<String> groups) {
-        return readNamed(groups, SourceGroups::readKnown).thenRun(() -> denied.forEach(this::reportDenied));
+        return readNamed(groups, null).thenRun(() -> denied.forEach(this::reportDenied));
     }
 
     /** Syncs groups whose commits were seen in the log. That also shows groups which no listing has, and which are not synced. */
     CompletableFuture<Void> syncCommitted(Set<String> groups, SourceConnections connections) {
-        return readNamed(groups, query -> query.readKnown(connections))
+        return readNamed(groups, connections)
                 .thenRun(
                         () -> denied.stream().filter(scope.known()::containsKey).forEach(this::reportDenied));
     }
 
-    private CompletableFuture<?> readNamed(Set<String> groups, Consumer<SourceGroups> start) {
+    /** @param connections null to use new ones */
+    private CompletableFuture<?> readNamed(Set<String> groups, SourceConnections connections) {
         if (scope.partitions().isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        start.accept(query(groups.stream().filter(this::admits), List.of()));
-        return ended;
+        return query(groups.stream().filter(this::admits), List.of()).readKnown(connections);
     }
 
     private SourceGroups query(Stream<String> expected, List<String> literal) {
         SourceGroups.Query query = new SourceGroups.Query(
                 selected, expected.collect(Collectors.toSet()), literal, scope.partitions(), purpose.isStable());
-        return new SourceGroups(context.source(), context.mirror().executor(), query, this);
+        return new SourceGroups(context.source(), context.mirror().flow(), query, this);
     }
 
     /** The mirror stores a group's offsets before it commits them, so the coordinator's limit alone would not bound its memory. */
@@ -230,7 +225,7 @@ final class GroupRound implements SourceGroups.Reader {
     }
 
     @Override
-    public void onGroups(Map<String, Offsets> groups, long requestedAtMs, Runnable next) {
+    public CompletionStage<Void> onGroups(Map<String, Offsets> groups, long requestedAtMs) {
         groups.forEach((group, offsets) -> context.unsynced().onRead(group, offsets.sharePartitions()));
         CompletableFuture<Void> synced = context.shares()
                 .complete(groups, scope, purpose == Purpose.DRAIN, problems)
@@ -238,11 +233,11 @@ final class GroupRound implements SourceGroups.Reader {
                 .thenCompose(stored -> confirmTopics(groups))
                 .thenCompose(doubts -> writer.write(source(groups, doubts), requestedAtMs))
                 .thenRun(() -> read.addAll(groups.keySet()));
-        context.mirror().onLoop(synced, done -> next.run(), failure -> {
+        return context.mirror().flow().on(synced).exceptionally(failure -> {
             // The read must go on, because it closes its connections at the end.
             problems.add(unexpected(context.mirror(), failure));
             unsettled.addAll(groups.keySet());
-            next.run();
+            return null;
         });
     }
 
@@ -268,7 +263,7 @@ final class GroupRound implements SourceGroups.Reader {
                 }
             });
         });
-        return Stages.of(doubts -> context.source().identity().confirm(changed, doubts::complete));
+        return context.source().identity().confirm(changed);
     }
 
     /** A topic that is in doubt keeps its synced offsets, and its errors say nothing about a group. */
@@ -325,11 +320,6 @@ final class GroupRound implements SourceGroups.Reader {
 
     private boolean isDenied(String topic) {
         return context.source().faults().isDenied(AclOperation.DESCRIBE, topic);
-    }
-
-    @Override
-    public void onEnd(Map<String, Unsupported> unsupported, boolean complete) {
-        ended.complete(new Listing(unsupported, complete));
     }
 
     /** Only a complete read shows that an offset is still gone. A drain does not wait for the expiry unless it needs the room. */

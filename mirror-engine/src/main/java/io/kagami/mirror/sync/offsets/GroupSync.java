@@ -3,19 +3,16 @@ package io.kagami.mirror.sync.offsets;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConnections;
-import io.kagami.mirror.status.LogStatus;
 import io.kagami.mirror.sync.core.GroupFact;
 import io.kagami.mirror.sync.core.GroupProblems;
 import io.kagami.mirror.sync.offsets.GroupRound.Purpose;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.mirror.sync.offsets.core.SyncedOffset;
-import io.kagami.mirror.sync.timer.SyncTimer.Done;
 import io.kagami.mirror.sync.timer.SyncTimer.Outcome;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
@@ -28,7 +25,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -90,7 +86,7 @@ public final class GroupSync {
         this.shares = new ShareSync(mirror, source, synced);
         this.unsynced = new UnsyncedGroups(mirror, synced);
         this.sourceCommits = new SourceCommits(mirror);
-        this.rounds = new Flow.Gate(new Flow(mirror.executor()), 1);
+        this.rounds = new Flow.Gate(mirror.flow(), 1);
         this.context = new GroupRound.Context(
                 mirror,
                 source,
@@ -134,14 +130,15 @@ public final class GroupSync {
     }
 
     /** @param stable whether a pending transactional commit is a problem, as it is for a drain */
-    public void round(boolean stable, Done done) {
-        mirror.onLoop(rounds.run(() -> syncAll(stable ? Purpose.DRAIN : Purpose.ORDINARY)), done::with, failure -> {
-            Notice notice = GroupRound.unexpected(mirror, failure);
-            lastProblems = new GroupProblems();
-            lastProblems.add(notice);
-            succeeded.replaceAll((topic, earlier) -> false);
-            done.with(Outcome.of(notice.text(), List.of()));
-        });
+    public CompletableFuture<Outcome> round(boolean stable) {
+        return rounds.run(() -> syncAll(stable ? Purpose.DRAIN : Purpose.ORDINARY))
+                .exceptionally(failure -> {
+                    Notice notice = GroupRound.unexpected(mirror, failure);
+                    lastProblems = new GroupProblems();
+                    lastProblems.add(notice);
+                    succeeded.replaceAll((topic, earlier) -> false);
+                    return Outcome.of(notice.text(), List.of());
+                });
     }
 
     /** An ordinary round requests the status of a topic without offsets only if it finds one. */
@@ -179,30 +176,30 @@ public final class GroupSync {
     }
 
     /** Syncs these groups. It does not count as a sync of any topic. */
-    public void only(Set<String> groups, boolean stable, Consumer<Obstacles> done) {
+    public CompletableFuture<Obstacles> only(Set<String> groups, boolean stable) {
         Purpose purpose = stable ? Purpose.MOVE : Purpose.ORDINARY;
         CompletableFuture<GroupRound> ended =
                 rounds.run(() -> run(purpose, topics(), List.of(), round -> round.syncNamed(groups))
                         .whenComplete((round, failure) -> coverage.onSynced(syncedAtMs, false)));
-        mirror.onLoop(ended.thenCompose(round -> MoveObstacles.after(round, mirror, source)), done, failure -> {
-            String reason = GroupRound.unexpected(mirror, failure).text();
-            done.accept((group, subscribed) -> Optional.of(reason));
-        });
+        return mirror.flow()
+                .on(ended.thenCompose(round -> MoveObstacles.after(round, mirror, source)))
+                .exceptionally(failure -> {
+                    String reason = GroupRound.unexpected(mirror, failure).text();
+                    return (group, subscribed) -> Optional.of(reason);
+                });
     }
 
     /**
      * Syncs the groups that have committed. That counts as a sync of the topics that have had a complete one since the trigger's start.
      *
-     * @param done gets whether a topic now needs another complete round
+     * @return whether a topic now needs another complete round
      */
-    void triggered(Set<String> groups, Trigger trigger, Consumer<Boolean> done) {
-        mirror.onLoop(
-                rounds.run(() -> syncCommitted(groups, trigger).thenApply(problems -> advance(trigger, problems))),
-                done,
-                failure -> {
+    CompletableFuture<Boolean> triggered(Set<String> groups, Trigger trigger) {
+        return rounds.run(() -> syncCommitted(groups, trigger).thenApply(problems -> advance(trigger, problems)))
+                .exceptionally(failure -> {
                     GroupRound.unexpected(mirror, failure);
                     completeAtMs.clear();
-                    done.accept(true);
+                    return true;
                 });
     }
 
@@ -243,7 +240,8 @@ public final class GroupSync {
             List<LocalTopic> topics,
             List<LocalTopic> unused,
             Function<GroupRound, CompletableFuture<Void>> sync) {
-        return Stages.<List<LogStatus>>of(statuses -> context.leaders().logStatuses(topics, statuses::complete))
+        return context.leaders()
+                .logStatuses(topics)
                 .thenApply(statuses -> new GroupRound(context, purpose, statuses, unused))
                 .thenCompose(round -> sync.apply(round).thenApply(done -> round));
     }

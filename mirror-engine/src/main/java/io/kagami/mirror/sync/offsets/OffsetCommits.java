@@ -1,9 +1,6 @@
 package io.kagami.mirror.sync.offsets;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Stages;
-import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.LeaderCalls.Commit;
 import io.kagami.mirror.peer.LeaderCalls.CommitResult;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -11,6 +8,7 @@ import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.status.FencedOffset;
 import io.kagami.protocol.LongNames;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.admin.Batches;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -63,23 +61,22 @@ public final class OffsetCommits {
     public CompletableFuture<List<Failure>> run() {
         List<List<Entry>> commits = entries.values().stream()
                 .flatMap(
-                        all -> Windows.split(all, OFFSETS_PER_COMMIT, TEXT_BYTES_PER_COMMIT, Entry::textBytes).stream())
+                        all -> Batches.split(all, OFFSETS_PER_COMMIT, TEXT_BYTES_PER_COMMIT, Entry::textBytes).stream())
                 .toList();
         List<List<List<Entry>>> batches =
-                Windows.split(commits, COMMITS_IN_FLIGHT, TEXT_BYTES_IN_FLIGHT, commit -> commit.stream()
+                Batches.split(commits, COMMITS_IN_FLIGHT, TEXT_BYTES_IN_FLIGHT, commit -> commit.stream()
                         .mapToInt(Entry::textBytes)
                         .sum());
-        return new Flow(mirror.executor()).each(batches, 1, this::send).thenApply(sent -> failures);
+        return mirror.flow().each(batches, 1, this::send).thenApply(sent -> failures);
     }
 
     private CompletableFuture<Void> send(List<List<Entry>> batch) {
         List<Commit> requests = batch.stream().map(OffsetCommits::request).toList();
-        return Stages.<List<CommitResult>>of(results -> leaders.commit(requests, results::complete))
-                .thenAccept(results -> {
-                    for (int i = 0; i < batch.size(); i++) {
-                        onResult(batch.get(i), results.get(i));
-                    }
-                });
+        return leaders.commit(requests).thenAccept(results -> {
+            for (int i = 0; i < batch.size(); i++) {
+                onResult(batch.get(i), results.get(i));
+            }
+        });
     }
 
     /** After {@link #run}, the new offsets of the commits for which a group coordinator had no room. */

@@ -12,7 +12,6 @@ import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.sync.core.GroupFact;
 import io.kagami.mirror.sync.offsets.core.SyncedOffset;
 import io.kagami.mirror.sync.offsets.core.SyncedOffset.State;
-import io.kagami.protocol.Causes;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -58,7 +57,7 @@ final class OffsetExpiry {
     OffsetExpiry(MirrorContext mirror, SyncedGroups synced) {
         this.mirror = mirror;
         this.synced = synced;
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
         this.checkedAtMs = mirror.executor().elapsedMs();
     }
 
@@ -89,7 +88,7 @@ final class OffsetExpiry {
     private Void failed(Throwable failure) {
         LOG.atWarn()
                 .addKeyValue("mirror", mirror.name())
-                .addKeyValue("reason", Texts.reason(Causes.of(failure)))
+                .addKeyValue("reason", Texts.reason(failure))
                 .log("Failed to expire group offsets; retrying at the next check");
         return null;
     }

@@ -18,7 +18,6 @@ import io.kagami.mirror.sync.core.GroupPlan.Rewind;
 import io.kagami.mirror.sync.core.GroupPlan.Row;
 import io.kagami.mirror.sync.core.GroupProblems;
 import io.kagami.mirror.sync.offsets.core.SyncedOffset;
-import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -60,7 +59,7 @@ final class PlanWriter {
         this.context = context;
         this.mirror = context.mirror();
         this.synced = context.synced();
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
         this.scope = scope;
         this.stable = stable;
         this.problems = problems;
@@ -253,7 +252,7 @@ final class PlanWriter {
     }
 
     Void notStored(Throwable failure) {
-        problems.add(StatusCode.SYNC_NOT_STORED.of(Texts.reason(Causes.of(failure))));
+        problems.add(StatusCode.SYNC_NOT_STORED.of(Texts.reason(failure)));
         return null;
     }
 }

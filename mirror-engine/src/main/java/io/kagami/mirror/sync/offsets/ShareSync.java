@@ -57,7 +57,7 @@ final class ShareSync {
         this.mirror = mirror;
         this.source = source;
         this.synced = synced;
-        this.flow = new Flow(mirror.executor());
+        this.flow = mirror.flow();
     }
 
     void addListener(Listener listener) {

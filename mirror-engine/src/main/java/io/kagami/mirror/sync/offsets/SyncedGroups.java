@@ -1,12 +1,11 @@
 package io.kagami.mirror.sync.offsets;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.sync.core.GroupFact;
 import io.kagami.mirror.sync.offsets.core.SyncedOffset;
 import io.kagami.protocol.LongNames;
+import io.kagami.protocol.client.admin.Batches;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -145,9 +144,9 @@ public final class SyncedGroups {
 
     private CompletableFuture<Void> write(
             List<SyncedOffsets.Key> rows, Function<List<SyncedOffsets.Key>, CompletionStage<Void>> call) {
-        return new Flow(mirror.executor())
+        return mirror.flow()
                 .each(
-                        Windows.split(
+                        Batches.split(
                                 rows, OFFSETS_PER_WRITE, GROUP_BYTES_PER_WRITE, key -> LongNames.bytes(key.group())),
                         1,
                         call)

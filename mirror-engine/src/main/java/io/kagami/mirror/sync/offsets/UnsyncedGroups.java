@@ -6,6 +6,7 @@ import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.source.SourceGroups;
 import io.kagami.mirror.source.SourceGroups.Unsupported;
 import io.kagami.mirror.sync.core.GroupFact;
 import io.kagami.mirror.sync.core.GroupFact.AwaitsUpgrade;
@@ -116,7 +117,7 @@ final class UnsyncedGroups {
     }
 
     /** Stores what a round of all groups has found. The names from earlier rounds stay unless it disproves them. */
-    CompletableFuture<Void> endRound(RoundScope scope, GroupRound.Listing listing, GroupProblems problems) {
+    CompletableFuture<Void> endRound(RoundScope scope, SourceGroups.Listing listing, GroupProblems problems) {
         Set<UnsyncedShare> found = new HashSet<>();
         absentInRound.forEach((offset, at) -> {
             UnsyncedShare share = new UnsyncedShare(offset.group(), offset.topicId());

@@ -1,11 +1,15 @@
 package io.kagami.mirror.sync.quotas;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceSecurity;
 import io.kagami.mirror.sync.timer.SyncTimer;
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.Severity;
@@ -15,7 +19,7 @@ import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.SyncNotes;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 
 /**
@@ -35,11 +39,11 @@ public final class QuotaSync {
     }
 
     /** Reports what would differ after a round, and changes nothing. */
-    public static void preview(MirrorContext mirror, SourceCluster source, Consumer<List<MirrorFinding>> done) {
-        new SourceSecurity(source)
-                .quotas(
-                        listed -> done.accept(warnings(plan(mirror, listed).differences())),
-                        failure -> done.accept(warnings(failed(failure).notes())));
+    public static CompletableFuture<List<MirrorFinding>> preview(MirrorContext mirror, SourceCluster source) {
+        return Stages.map(
+                new SourceSecurity(source).quotas(),
+                listed -> warnings(plan(mirror, listed).differences()),
+                failure -> warnings(failed(failure).notes()));
     }
 
     private static QuotaPlan plan(MirrorContext mirror, SourceSecurity.Quotas listed) {
@@ -77,40 +81,33 @@ public final class QuotaSync {
         }
     }
 
-    private void round(SyncTimer.Done done) {
+    private CompletableFuture<SyncTimer.Outcome> round() {
         if (!isActive()) {
-            done.with(new SyncTimer.Outcome(SyncTimer.NOT_APPLICABLE, null, List.of()));
-            return;
+            return completedFuture(new SyncTimer.Outcome(SyncTimer.NOT_APPLICABLE, null, List.of()));
         }
-        Consumer<Throwable> onFailure = failure -> done.with(failed(failure));
-        new SourceSecurity(source)
-                .quotas(
-                        listed -> {
-                            QuotaPlan plan = plan(mirror, listed);
-                            mirror.onLoop(
-                                    mirror.cluster().quotas().store(mirror.name(), listed.clusterId(), plan.changes()),
-                                    stored -> done.with(SyncTimer.Outcome.of(null, plan.differences())),
-                                    onFailure);
-                        },
-                        onFailure);
+        return new SourceSecurity(source)
+                .quotas()
+                .thenCompose(listed -> {
+                    QuotaPlan plan = plan(mirror, listed);
+                    return mirror.flow()
+                            .on(mirror.cluster().quotas().store(mirror.name(), listed.clusterId(), plan.changes()))
+                            .thenApply(stored -> SyncTimer.Outcome.of(null, plan.differences()));
+                })
+                .exceptionally(failure -> failed(Causes.of(failure)));
     }
 
     /** Reports the current differences, after a round if the sync runs. */
-    public void compare(Consumer<List<MirrorFinding>> done) {
-        if (isActive()) {
-            timer.now(() -> done.accept(warnings(timer.last().notes())));
-        } else {
-            preview(mirror, source, done);
-        }
+    public CompletableFuture<List<MirrorFinding>> compare() {
+        return isActive() ? timer.now().thenApply(done -> warnings(timer.last().notes())) : preview(mirror, source);
     }
 
     /** As {@link #compare}. A check runs routinely, so it mentions unreadable quotas only if they should be synced. */
-    public void check(Consumer<List<MirrorFinding>> done) {
-        compare(findings -> done.accept(findings.stream()
+    public CompletableFuture<List<MirrorFinding>> check() {
+        return compare().thenApply(findings -> findings.stream()
                 .filter(found -> isEnabled()
                         || !(found.notice().is(StatusCode.QUOTAS_DENIED)
                                 || found.notice().is(StatusCode.QUOTAS_UNKNOWN)))
-                .toList()));
+                .toList());
     }
 
     /** Empty while the sync is off. */

@@ -7,7 +7,9 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.SyncNotes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,8 +31,8 @@ public final class SyncTimer {
     private final MirrorContext mirror;
     private final String name;
     private final LongSupplier intervalMs;
-    private final Work work;
-    private final List<Runnable> waiting = new ArrayList<>();
+    private final Supplier<CompletableFuture<Outcome>> round;
+    private final List<CompletableFuture<Void>> waiting = new ArrayList<>();
 
     private MirrorExecutor.Cancel timer = () -> {};
     private long dueMs = Long.MAX_VALUE;
@@ -49,15 +51,6 @@ public final class SyncTimer {
     private long successMs = -1;
     private Outcome last = new Outcome("PENDING", null, List.of());
 
-    /** One round. It must call {@code done} once, on the loop. */
-    public interface Work {
-        void round(Done done);
-    }
-
-    public interface Done {
-        void with(Outcome outcome);
-    }
-
     /**
      * The result of a round.
      *
@@ -69,11 +62,13 @@ public final class SyncTimer {
         }
     }
 
-    public SyncTimer(MirrorContext mirror, String name, LongSupplier intervalMs, Work work) {
+    /** @param round reports a failure in its outcome */
+    public SyncTimer(
+            MirrorContext mirror, String name, LongSupplier intervalMs, Supplier<CompletableFuture<Outcome>> round) {
         this.mirror = mirror;
         this.name = name;
         this.intervalMs = intervalMs;
-        this.work = work;
+        this.round = round;
     }
 
     public static long groupsEveryMs(MirrorContext mirror) {
@@ -100,12 +95,14 @@ public final class SyncTimer {
         }
     }
 
-    /** Runs {@code then} after a complete round, which starts now or after the running one. */
-    public void now(Runnable then) {
-        waiting.add(then);
+    /** Completes after a complete round, which starts now or after the running one. */
+    public CompletableFuture<Void> now() {
+        CompletableFuture<Void> synced = new CompletableFuture<>();
+        waiting.add(synced);
         if (!running) {
             run();
         }
+        return synced;
     }
 
     /**
@@ -142,7 +139,7 @@ public final class SyncTimer {
         }
         if (mirror.isFrozen()) {
             // The take-over schedules the first round.
-            waiting.forEach(mirror.executor()::post);
+            waiting.forEach(caller -> mirror.executor().post(() -> caller.complete(null)));
             waiting.clear();
             return;
         }
@@ -153,16 +150,11 @@ public final class SyncTimer {
                 SPACING_MS_PER_TOPIC * mirror.cluster().topicsOf(mirror.name()).size();
         awaited = !waiting.isEmpty();
         partial = false;
-        List<Runnable> callers = List.copyOf(waiting);
+        List<CompletableFuture<Void>> callers = List.copyOf(waiting);
         waiting.clear();
-        boolean[] finished = new boolean[1];
-        work.round(outcome -> {
-            if (finished[0]) {
-                throw new IllegalStateException("a round of the " + name + " sync ended twice");
-            }
-            finished[0] = true;
+        mirror.whenDone(round.get(), outcome -> {
             ended(outcome);
-            callers.forEach(Runnable::run);
+            callers.forEach(caller -> caller.complete(null));
         });
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.loop.ManualLoop;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class StopWavesTest {
@@ -19,9 +20,11 @@ class StopWavesTest {
     private void add(int topics) {
         for (int i = topics - 1; i >= 0; i--) {
             String topic = "t" + (10_000 + i);
-            waves.add(topic, done -> {
+            waves.add(topic, () -> {
+                CompletableFuture<Void> done = new CompletableFuture<>();
                 begun.add(topic);
-                running.add(done);
+                running.add(() -> done.complete(null));
+                return done;
             });
         }
         loop.run(0);

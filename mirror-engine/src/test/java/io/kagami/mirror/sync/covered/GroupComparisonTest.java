@@ -88,8 +88,7 @@ class GroupComparisonTest {
     }
 
     private List<GroupComparison.Row> read(ReceiptOffsets offsets) {
-        CompletableFuture<List<GroupComparison.Row>> rows = new CompletableFuture<>();
-        offsets.read(TOPIC, rows::complete);
+        CompletableFuture<List<GroupComparison.Row>> rows = offsets.read(TOPIC);
         while (!tasks.isEmpty()) {
             tasks.remove().run();
         }

@@ -1,6 +1,7 @@
 package io.kagami.protocol.client.admin;
 
 import io.kagami.protocol.client.Node;
+import io.kagami.protocol.platform.Pacer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -21,7 +22,7 @@ import org.apache.kafka.common.errors.LeaderNotAvailableException;
  * Routes keys to their brokers, splits them into batches and paces those. Each distinct key gets exactly one result. The driver does not retry.
  * After a batch has failed, the broker's unsent batches fail with the same cause, because each could take a whole timeout.
  *
- * <p>It is used on one thread. Exchanges and callbacks run there too, within the call or in a task of the executor.
+ * <p>It is used on one thread. Exchanges and receivers run there too, within the call or in a task of the executor. A future completes after the last results, and fails only if the receiver has thrown.
  */
 public final class AdminDriver {
     private static final int ANY_BROKER = -1;
@@ -49,19 +50,8 @@ public final class AdminDriver {
         CompletableFuture<Map<K, Result<V>>> run(Batch<K> batch);
     }
 
-    /**
-     * @param onResults gets the results of each batch as they arrive, so that a slow broker delays only its own keys
-     * @param done runs after the last results
-     */
-    public record Job<K, V>(
-            Limits<K> limits, Exchange<K, V> exchange, Consumer<Map<K, Result<V>>> onResults, Runnable done) {
-        /** Passes all results at the end. */
-        public static <K, V> Job<K, V> collecting(
-                Limits<K> limits, Exchange<K, V> exchange, Consumer<Map<K, Result<V>>> done) {
-            Map<K, Result<V>> all = new LinkedHashMap<>();
-            return new Job<>(limits, exchange, all::putAll, () -> done.accept(all));
-        }
-    }
+    /** @param onResults gets the results of each batch as they arrive, so that a slow broker delays only its own keys */
+    public record Job<K, V>(Limits<K> limits, Exchange<K, V> exchange, Consumer<Map<K, Result<V>>> onResults) {}
 
     private final Brokers brokers;
     private final Executor executor;
@@ -72,7 +62,7 @@ public final class AdminDriver {
     }
 
     /** A key with a negative leader fails with LEADER_NOT_AVAILABLE. */
-    public <K, V> void toLeaders(Collection<K> keys, ToIntFunction<K> leaderOf, Job<K, V> job) {
+    public <K, V> CompletableFuture<?> toLeaders(Collection<K> keys, ToIntFunction<K> leaderOf, Job<K, V> job) {
         Map<Integer, List<K>> byBroker = new TreeMap<>();
         List<K> leaderless = new ArrayList<>();
         for (K key : new LinkedHashSet<>(keys)) {
@@ -82,15 +72,16 @@ public final class AdminDriver {
         if (!leaderless.isEmpty()) {
             fail(leaderless, new LeaderNotAvailableException("the partition has no leader"), job);
         }
-        send(byBroker, brokers::broker, job);
+        return send(byBroker, brokers::broker, job);
     }
 
-    public <K, V> void toAnyBroker(Collection<K> keys, Job<K, V> job) {
-        send(Map.of(ANY_BROKER, List.copyOf(new LinkedHashSet<>(keys))), any -> brokers.anyBroker(), job);
+    public <K, V> CompletableFuture<?> toAnyBroker(Collection<K> keys, Job<K, V> job) {
+        return send(Map.of(ANY_BROKER, List.copyOf(new LinkedHashSet<>(keys))), any -> brokers.anyBroker(), job);
     }
 
     /** @param known returns a group's coordinator, or null to look it up */
-    public <V> void toCoordinators(Collection<String> groups, Function<String, Integer> known, Job<String, V> job) {
+    public <V> CompletableFuture<?> toCoordinators(
+            Collection<String> groups, Function<String, Integer> known, Job<String, V> job) {
         Map<Integer, List<String>> byBroker = new TreeMap<>();
         List<String> unknown = new ArrayList<>();
         for (String group : new LinkedHashSet<>(groups)) {
@@ -105,9 +96,8 @@ public final class AdminDriver {
                 fail(List.of(group), node.failure(), job);
             }
         });
-        toAnyBroker(
-                unknown,
-                new Job<>(COORDINATOR_LOOKUPS, this::locate, onLocated, () -> send(byBroker, brokers::broker, job)));
+        return toAnyBroker(unknown, new Job<>(COORDINATOR_LOOKUPS, this::locate, onLocated))
+                .thenCompose(located -> send(byBroker, brokers::broker, job));
     }
 
     /** A failure concerns only this group, which may lack an ACL or a coordinator. */
@@ -117,18 +107,17 @@ public final class AdminDriver {
                 .handle((node, failure) -> Map.of(group, failure == null ? Result.of(node) : Result.failed(failure)));
     }
 
-    private <K, V> void send(Map<Integer, List<K>> byBroker, IntFunction<Endpoint> endpoints, Job<K, V> job) {
+    private <K, V> CompletableFuture<?> send(
+            Map<Integer, List<K>> byBroker, IntFunction<Endpoint> endpoints, Job<K, V> job) {
         Limits<K> limits = job.limits();
-        Pacer.run(
+        return Pacer.each(
                 byBroker.keySet(),
                 limits.brokersAtOnce(),
-                (broker, brokerDone) -> Pacer.run(
+                broker -> Pacer.each(
                         Batches.split(
                                 byBroker.get(broker), limits.keysPerBatch(), limits.bytesPerBatch(), limits.bytesOf()),
                         limits.batchesPerBroker(),
-                        new Lane<>(broker, endpoints, job)::send,
-                        brokerDone),
-                job.done());
+                        new Lane<>(broker, endpoints, job)::send));
     }
 
     private static <K, V> void fail(List<K> keys, Throwable failure, Job<K, V> job) {
@@ -155,24 +144,24 @@ public final class AdminDriver {
             this.job = job;
         }
 
-        void send(List<K> keys, Runnable next) {
+        CompletableFuture<Void> send(List<K> keys) {
             if (failure != null) {
                 fail(keys, failure, job);
-                next.run();
-                return;
+                return CompletableFuture.completedFuture(null);
             }
-            // The callbacks run in a task of their own, because a future would hide their exceptions.
-            CompletableFuture.completedFuture(new Batch<>(broker, endpoints.apply(broker), keys))
+            return CompletableFuture.completedFuture(new Batch<>(broker, endpoints.apply(broker), keys))
                     .thenCompose(job.exchange()::run)
-                    .whenComplete((results, cause) -> executor.execute(() -> {
-                        if (cause == null) {
-                            deliver(keys, results::get, job);
-                        } else {
-                            failure = cause;
-                            fail(keys, cause, job);
-                        }
-                        next.run();
-                    }));
+                    .handleAsync(
+                            (results, cause) -> {
+                                if (cause == null) {
+                                    deliver(keys, results::get, job);
+                                } else {
+                                    failure = cause;
+                                    fail(keys, cause, job);
+                                }
+                                return null;
+                            },
+                            executor);
         }
     }
 }

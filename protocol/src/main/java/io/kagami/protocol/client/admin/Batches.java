@@ -14,6 +14,11 @@ import org.apache.kafka.common.TopicPartition;
 public final class Batches {
     private Batches() {}
 
+    /** Consecutive views of at most {@code size} items. */
+    public static <T> List<List<T>> split(List<T> items, int size) {
+        return split(items, size, Integer.MAX_VALUE, item -> 0);
+    }
+
     /** Consecutive views of at most {@code size} items. A view also ends with the item that brings it to {@code bytesMax}. */
     public static <T> List<List<T>> split(List<T> items, int size, int bytesMax, ToIntFunction<T> bytesOf) {
         List<List<T>> slices = new ArrayList<>();

@@ -37,7 +37,6 @@ class AdminDriverTest implements AdminDriver.Brokers {
     private final List<Sent> sent = new ArrayList<>();
     private final List<String> lookedUp = new ArrayList<>();
     private final Map<String, Result<Integer>> results = new HashMap<>();
-    private int ends;
 
     @Override
     public Endpoint broker(int id) {
@@ -71,8 +70,7 @@ class AdminDriverTest implements AdminDriver.Brokers {
                     return request.response();
                 },
                 some -> some.forEach(
-                        (key, result) -> assertThat(results.put(key, result)).isNull()),
-                () -> ends++);
+                        (key, result) -> assertThat(results.put(key, result)).isNull()));
     }
 
     private List<List<String>> batches() {
@@ -84,19 +82,20 @@ class AdminDriverTest implements AdminDriver.Brokers {
 
     @Test
     void distinctKeysGoToTheirLeadersAndASlowBrokerDelaysOnlyItsOwn() {
-        driver.toLeaders(List.of("a1", "a2", "b1", "a1", "c1", "a-1"), AdminDriverTest::leaderOf, job(Limits.keys(2)));
+        CompletableFuture<?> done = driver.toLeaders(
+                List.of("a1", "a2", "b1", "a1", "c1", "a-1"), AdminDriverTest::leaderOf, job(Limits.keys(2)));
         assertThat(batches()).containsExactly(List.of("a1", "b1"), List.of("c1"), List.of("a2"));
         assertThat(results.get("a-1").error()).isEqualTo(Errors.LEADER_NOT_AVAILABLE);
 
         sent.get(2).respond();
         batches();
         assertThat(results).containsOnlyKeys("a-1", "a2").containsEntry("a2", Result.of(2));
-        assertThat(ends).isZero();
+        assertThat(done).isNotDone();
 
         sent.forEach(Sent::respond);
         batches();
         assertThat(results).hasSize(5);
-        assertThat(ends).isOne();
+        assertThat(done).isCompleted();
     }
 
     @Test
@@ -157,17 +156,19 @@ class AdminDriverTest implements AdminDriver.Brokers {
 
     @Test
     void aJobWithoutKeysEndsWithinTheCall() {
-        driver.toCoordinators(List.of(), group -> null, job(Limits.keys(1)));
-        assertThat(ends).isOne();
+        CompletableFuture<?> done = driver.toCoordinators(List.of(), group -> null, job(Limits.keys(1)));
+        assertThat(done).isCompleted();
         assertThat(batches()).isEmpty();
     }
 
     @Test
-    void anExceptionOfACallbackReachesTheExecutor() {
+    void anExceptionOfTheReceiverFailsTheJob() {
         IllegalStateException bug = new IllegalStateException();
-        driver.toAnyBroker(List.of("a"), Job.collecting(Limits.keys(1), batch -> completedFuture(Map.of()), all -> {
-            throw bug;
-        }));
-        assertThatThrownBy(this::batches).isSameAs(bug);
+        CompletableFuture<?> done =
+                driver.toAnyBroker(List.of("a"), new Job<>(Limits.keys(1), batch -> completedFuture(Map.of()), all -> {
+                    throw bug;
+                }));
+        batches();
+        assertThatThrownBy(done::join).hasCause(bug);
     }
 }
