@@ -67,8 +67,12 @@
     <!-- -path: Chronicle's manifest lists jars that are not beside it; -processing: no processor claims JUnit's annotations -->
     <javac.warnings>-Xlint:all,-processing,-path</javac.warnings>
 
-    <!-- Error Prone and Spotless check the files that have changed since this release. If it is empty or unknown to git, they check all. -->
-    <lint.since>b3014204a</lint.since>
+    <!-- .ci/coverage adds its agent here -->
+    <coverage.jvm></coverage.jvm>
+
+    <!-- Error Prone and Spotless check the files that have changed since this commit, which has passed them.
+         If it is empty or unknown to git, they check all. -->
+    <lint.since>a080604d8</lint.since>
     <lint.phase>initialize</lint.phase>
 
     <!-- Checks for libraries that Kagami does not use, such as Android, AutoValue, Guava, Guice, Joda, JUnit 4, Mockito, Protobuf and Truth.
@@ -250,7 +254,7 @@
           <configuration>
             <!-- seeds are fixed, so jqwik needs no database of failures, which several JVMs would write.
                  Surefire can report success for a JVM that ran out of memory and skipped its remaining classes, unless that JVM exits. -->
-            <argLine>${chronicle.jvm} ${jdk.jvm} -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError ${pages.jvm} ${test.jvm} ${module.jvm} ${leak.detection} -Dtest.full=${test.full} -Djqwik.database=</argLine>
+            <argLine>${coverage.jvm} ${chronicle.jvm} ${jdk.jvm} -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError ${pages.jvm} ${test.jvm} ${module.jvm} ${leak.detection} -Dtest.full=${test.full} -Djqwik.database=</argLine>
             <excludedGroups>${test.excluded.tags}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>

@@ -12,7 +12,7 @@
     <bouncycastle.version>1.84</bouncycastle.version>
     <kerby.version>2.1.0</kerby.version>
     <!-- the test JVMs mostly wait for other processes -->
-    <test.forks>3</test.forks>
+    <test.forks>2</test.forks>
   </properties>
 
   <dependencies>

@@ -9,6 +9,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import zipfile
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -161,3 +162,23 @@ def build(module, kind):
             if not succeeds("javac", *FLAGS, "-cp", joined(path), "-d", scratch, *(root / name for name in sorted(stale))):
                 sys.exit(1)
             replace(stale, files(Path(scratch)))
+
+
+def write_jar(path, manifest, files):
+    with zipfile.ZipFile(path, "w") as jar:
+        lines = [f"{key}: {value}\n" for key, value in {"Manifest-Version": "1.0", **manifest}.items()]
+        jar.writestr(zipfile.ZipInfo("META-INF/MANIFEST.MF"), "".join(lines))
+        for name, file in files.items():
+            jar.writestr(zipfile.ZipInfo(name), file.read_bytes())
+
+
+def test_flags(module, properties):
+    """Returns the JVM flags that the POM gives the module's tests, and writes the agent that they may name."""
+    pom = maven.pom(module)
+    agent = {each.tag: each.text for each in pom.findall(".//manifestEntries/*")}
+    if agent:
+        write_jar(module / OUTPUT / f"{module.name}-agent.jar", agent, {})
+    flags = maven.expand(module, pom.findtext(".//argLine") or maven.pom(".").findtext(".//argLine"), properties).split()
+    absolute = {"project.build.directory": str(module.absolute() / "target"), **properties}
+    system = {each.tag: maven.expand(module, each.text, absolute) for each in pom.findall(".//systemPropertyVariables/*")}
+    return flags + [f"-D{key}={value}" for key, value in {**system, "kagami.classes": f"{OUTPUT}/main", **properties}.items()]

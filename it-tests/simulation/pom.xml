@@ -14,7 +14,6 @@
     <!-- These JVMs live long enough for the optimizing compiler, if it takes only hot methods and inlines little. -->
     <test.jvm>-XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=6000 -XX:Tier4CompileThreshold=150000
       -XX:MaxInlineLevel=6 -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000</test.jvm>
-    <coverage.jvm></coverage.jvm>
   </properties>
 
   <dependencies>
