@@ -226,6 +226,22 @@ class LogRepairTest {
         assertThat(damaged.files(".*damage.*")).isEmpty();
     }
 
+    @Test
+    void aPatchThatDoesNotRestoreTheChecksumIsReported() throws Exception {
+        RepairedLog other = new RepairedLog(temp.resolve("other"), PLAIN);
+        replicas.add(other);
+        append(other, 5, 2);
+        other.log().append(Keyed.batch().put("k5", "y".repeat(100)).build(), 2);
+        RepairedLog damaged = replica(PLAIN, 2);
+        damaged.flip(5, RECORD);
+        damaged.scrub();
+
+        damaged.repair(other);
+
+        assertThat(damaged.view().damage())
+                .containsExactly(DamagedRange.pending(4, 8).in(State.LOST));
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void placeholdersAreNotServedUnreportedWhenTheirCheckpointIsLost(boolean copyExists) throws Exception {

@@ -28,6 +28,7 @@ import io.kagami.broker.metadata.core.TestCluster;
 import io.kagami.broker.metadata.core.TopicRecord;
 import io.kagami.broker.metadata.core.Truncation;
 import io.kagami.broker.partition.core.FollowerFetch;
+import io.kagami.broker.partition.core.FullDisks;
 import io.kagami.broker.storage.clean.RecordRewriter;
 import io.kagami.log.DamagedRange;
 import io.kagami.log.LogDirectories;
@@ -81,6 +82,8 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** The replica of node 1 has the offsets 0 to 5, in three segments of one batch each. */
@@ -401,6 +404,37 @@ class RecordRemoverTest {
         apply(new TopicConfigChanged(TOPIC, Map.of(RetentionRules.START_HELD, "false")));
         remove(Removal.below(4, Reason.DELETE_RECORDS));
         assertLog(4, 6);
+    }
+
+    @Test
+    void aFullDiskLetsAnOperatorDeleteHeldRecordsButNotRetention() {
+        start("m", 1);
+        apply(new TopicConfigChanged(TOPIC, Map.of(RetentionRules.START_HELD, "true")));
+        apply(new MirrorRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of()));
+        apply(new ReplicationChange.MirrorsReleased(List.of(new ReplicationChange.Release(
+                TestCluster.PARTITION, 0, cluster.state().index(), 1))));
+        table.fullDisks(new FullDisks(List.of(new FullDisks.Disk(1, "data", false, false, Optional.empty()))));
+
+        run(() -> partition.remover().retain(LATER_MS));
+        assertLog(0, 6);
+
+        remove(Removal.below(4, Reason.DELETE_RECORDS));
+        assertLog(4, 6);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFollowerLearnsOfRemovedTombstonesAlsoInACatchUp(boolean uncached) {
+        start(null, 2, 1);
+        ByteBuffer batch = MemoryRecords.withRecords(
+                        6, Compression.NONE, 0, new SimpleRecord(1, new byte[1], new byte[1]))
+                .buffer();
+        LeaderResponse response = new LeaderResponse(0, 6, false, null, Optional.empty(), batch, 7, 0, 20, -1);
+
+        run(() -> response.applyTo(partition.log(), partition, uncached));
+
+        assertLog(0, 7);
+        assertThat(partition.view().removals().endOffset()).isGreaterThanOrEqualTo(7);
     }
 
     @Test

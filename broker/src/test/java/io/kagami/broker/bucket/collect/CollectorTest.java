@@ -162,6 +162,17 @@ class CollectorTest {
         return point;
     }
 
+    @Test
+    void anUnreadablePointKeepsThePinOfWhatItMayHaveInherited() throws IOException {
+        history.recover(history.run(30, true), "b").run(2, true);
+        store.objects.put(points.list("b").get(0).path(), new byte[] {1});
+
+        new Collector(store, "b", StoredHistory.INTERVAL_MS, HISTORY * StoredHistory.INTERVAL_MS, KeyWindow.CAPACITY)
+                .run();
+
+        assertThat(points.inheritedPinKeys("b")).isNotEmpty();
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"point", "used-by-c", "incident", "_for-1", "kept-salvage"})
     void aPointOrPinOfALaterClusterKeepsWhatItHasInherited(String holder) throws IOException {
