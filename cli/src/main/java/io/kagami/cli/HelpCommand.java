@@ -70,6 +70,7 @@ final class HelpCommand implements Runnable {
         String remedy = StatusHelp.remedy(code);
         screen.out().println(screen.bold(code.name()));
         print("Message", message);
+        print("Consequence", StatusHelp.consequence(code));
         print("Remedy", remedy);
         print("Note", StatusHelp.note(code));
         if ((message + remedy).indexOf('{') >= 0) {

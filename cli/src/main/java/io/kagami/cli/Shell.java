@@ -21,6 +21,7 @@ import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Transports;
+import io.kagami.protocol.command.ServerOptions;
 import io.kagami.protocol.config.InvalidConfig;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -69,7 +70,7 @@ public final class Shell implements Callable<Integer> {
     /** @param arguments those that will be executed; without any, the model has every command */
     public static CommandLine commandLine(Screen screen, Clusters clusters, String... arguments) {
         CommandLine line = new CommandLine(new Shell())
-                .addSubcommand(new ServerCommand())
+                .addSubcommand(new ServerOptions())
                 .addSubcommand(MirrorsCommand.commandLine(screen, clusters, List.of(arguments)));
         AdminCommands.commandLines(screen, clusters, List.of(arguments)).forEach(line::addSubcommand);
         line.addSubcommand(new LedgerCommand(screen, clusters))

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
@@ -287,7 +288,7 @@ class LayeringTest {
                 .filteredOn(user -> !user.equals("RecoveredLog"))
                 .containsExactly("RecordRemover")));
         assertThat(usersOutsideStorage("PartitionLog", "evictBelow")).isSubsetOf("RecordRemover");
-        assertThat(usersOutsideStorage("LogDirectory", "delete|setAside")).isEmpty();
+        assertThat(usersOutsideStorage("LogDirectory", "delete")).isEmpty();
         assertThat(usersOutsideStorage("segment.Segment", ".*")).isEmpty();
         assertThat(usersOutsideStorage("OfflineTrim", "apply")).containsExactly("FreeSpaceCommand");
     }
@@ -497,6 +498,22 @@ class LayeringTest {
                         .contains("`"
                                 + name.substring(ENGINE.length() + 1).replaceFirst("^" + engineLayer(name) + "[.]", "")
                                 + "`"));
+    }
+
+    /** The fetch path has callbacks, and a chain of futures ends in the methods of the mirror's context. */
+    @Test
+    void theEngineReturnsFuturesInsteadOfTakingCallbacks() {
+        Pattern callback = Pattern.compile(
+                "(Consumer<Throwable> \\w+|(Runnable|Consumer<[^()]*>) (done|then|ok|next|proceed))[,)]");
+
+        assertThat(Checkout.files(".java").stream()
+                        .map(Checkout::name)
+                        .filter(name -> name.startsWith("mirror-engine/src/main/")))
+                .filteredOn(name -> !name.matches(".*/(copy/(align|fetch)/|loop/|MirrorContext).*"))
+                .isNotEmpty()
+                .noneMatch(
+                        name -> callback.matcher(Checkout.read(Checkout.root().resolve(name)))
+                                .find());
     }
 
     private static Map<String, String> readmeRows(String module, String root) {

@@ -71,12 +71,6 @@ public interface LogDirectory extends AutoCloseable {
         disposeDetached();
     }
 
-    /** Makes one log a stray, durably. */
-    default void setAside(LogName name) {
-        detach(name, Disposal.STRAY);
-        disposeDetached();
-    }
-
     /**
      * Copies the whole batches from the one that contains {@code from} up to those that start below {@code to}, byte for byte, into a file
      * beside the logs that is never deleted; empty when there are none. Any thread; waits for the disk, and the log goes on meanwhile.

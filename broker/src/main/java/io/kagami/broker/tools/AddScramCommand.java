@@ -15,6 +15,7 @@ import io.kagami.broker.tools.adopt.AdoptionFailed;
 import io.kagami.broker.tools.command.CommandSyntax;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.command.StorageOptions;
 import io.kagami.protocol.security.ScramCredentials;
 import io.kagami.raft.StoreFault;
 import java.io.BufferedReader;
@@ -26,10 +27,8 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.CompletionException;
-import java.util.stream.Stream;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParseResult;
 
 /** {@code kagami storage add-scram}: stores a SCRAM credential while the broker is stopped, so that the first admin can log in. */
 public final class AddScramCommand {
@@ -43,23 +42,18 @@ public final class AddScramCommand {
     }
 
     static int run(String[] args, PrintStream out, PrintStream err) {
-        CommandSpec command = CommandSpec.create();
-        Stream.of("--config", "--user", "--mechanism", "--password-file")
-                .forEach(name ->
-                        command.addOption(CommandSyntax.valueOption(name).build()));
         try {
-            ParseResult options = CommandSyntax.parse(command, args);
-            String user = required(options, "--user");
-            String mechanism =
-                    options.matchedOptionValue("--mechanism", "SCRAM-SHA-512").toUpperCase(Locale.ROOT);
+            StorageOptions.AddScram options = CommandSyntax.parseNonEmpty(new StorageOptions.AddScram(), args);
+            String user = options.user;
+            String mechanism = options.mechanism.toUpperCase(Locale.ROOT);
             if (!ScramCredentials.isScram(mechanism)) {
                 throw new IllegalArgumentException("--mechanism must be SCRAM-SHA-256 or SCRAM-SHA-512");
             }
             if (user.startsWith("User:")) {
                 throw new IllegalArgumentException("--user takes the name without the prefix User:");
             }
-            BrokerConfig config = BrokerConfig.load(Path.of(required(options, "--config")), List.of());
-            String password = readPassword(options.matchedOptionValue("--password-file", ""));
+            BrokerConfig config = BrokerConfig.load(Path.of(options.config), List.of());
+            String password = readPassword(Objects.requireNonNullElse(options.passwordFile, ""));
             store(
                     config,
                     user,
@@ -74,13 +68,6 @@ public final class AddScramCommand {
             err.println("kagami: " + Causes.of(e).getMessage());
             return Main.FAILED;
         }
-    }
-
-    private static String required(ParseResult options, String name) {
-        if (!options.hasMatchedOption(name)) {
-            throw new IllegalArgumentException(name + " is required");
-        }
-        return options.matchedOptionValue(name, "");
     }
 
     /** Reads the first line of the file, the terminal or standard input. An argument would show in the process list. */

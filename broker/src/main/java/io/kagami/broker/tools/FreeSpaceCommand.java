@@ -11,6 +11,7 @@ import io.kagami.log.OfflineTrim.Cut;
 import io.kagami.log.disk.DiskSpace.Measurement;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.disk.FileReason;
+import io.kagami.protocol.command.StorageOptions;
 import io.kagami.protocol.config.ConfigText;
 import io.kagami.protocol.platform.Platform;
 import java.io.IOException;
@@ -20,9 +21,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.ParseResult;
 
 /**
  * {@code kagami storage free}: deletes the oldest records of a topic, so that a node on a completely full disk can start. Exit codes: 0 for a
@@ -55,26 +53,16 @@ public final class FreeSpaceCommand {
     }
 
     private static Arguments parse(String[] args) {
-        CommandSpec command = CommandSpec.create()
-                .addOption(CommandSyntax.valueOption("--config").build())
-                .addOption(CommandSyntax.valueOption("--topic").build())
-                .addOption(OptionSpec.builder("--yes").arity("0").build());
-        ParseResult options = CommandSyntax.parse(command, args);
-        if (!options.hasMatchedOption("--config")) {
-            throw new IllegalArgumentException("--config FILE is required");
-        }
-        Optional<String> topic = Optional.ofNullable(options.matchedOptionValue("--topic", (String) null));
-        if (topic.isEmpty() && options.hasMatchedOption("--yes")) {
+        StorageOptions.Free options = CommandSyntax.parseNonEmpty(new StorageOptions.Free(), args);
+        Optional<String> topic = Optional.ofNullable(options.topic);
+        if (topic.isEmpty() && options.yes) {
             throw new IllegalArgumentException("--yes needs --topic NAME");
         }
         if (topic.filter(OwnTopics::contains).isPresent()) {
             throw new IllegalArgumentException(
                     "the records of an internal topic cannot be deleted; name another topic");
         }
-        return new Arguments(
-                Platform.current().path(options.matchedOptionValue("--config", "")),
-                topic,
-                options.hasMatchedOption("--yes"));
+        return new Arguments(Platform.current().path(options.config), topic, options.yes);
     }
 
     private void free(BrokerConfig config) throws IOException {

@@ -16,7 +16,7 @@ import io.kagami.broker.metadata.core.MirrorRecord.TopicAdopted;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.TopicRecord.TopicDeleted;
-import io.kagami.broker.mirror.core.LedgerJson;
+import io.kagami.broker.mirror.core.LedgerKeys;
 import io.kagami.broker.mirror.core.StoreKey;
 import io.kagami.broker.mirror.ledger.LedgerCalls;
 import io.kagami.broker.mirror.ledger.LedgerCalls.Line;
@@ -41,21 +41,22 @@ import io.kagami.log.LogOptions;
 import io.kagami.log.LogReader;
 import io.kagami.log.LogView;
 import io.kagami.log.disk.DiskWatch;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
-import io.kagami.mirror.copy.align.core.Salvaged;
-import io.kagami.mirror.copy.start.core.LeftOut;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Origin;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.mirror.failover.core.ReceiptGroups;
 import io.kagami.mirror.ports.MirrorJournal;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
-import io.kagami.mirror.sync.offsets.core.GroupDifference;
+import io.kagami.protocol.ledger.GroupDifference;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerJson;
+import io.kagami.protocol.ledger.LeftOut;
+import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.ledger.Salvaged;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.Codec;
@@ -563,7 +564,7 @@ class StoresTest {
                 .mapToObj(StoresTest::largeReceipt)
                 .forEach(receipt -> batch.append(
                         5,
-                        LedgerJson.identity(receipt).getBytes(StandardCharsets.UTF_8),
+                        LedgerKeys.identity(receipt).getBytes(StandardCharsets.UTF_8),
                         LedgerJson.write(receipt).getBytes(StandardCharsets.UTF_8)));
         get(partitions.get(OwnTopics.MIRROR_LEDGER, 0).orElseThrow().append(batch.build()));
         restart();

@@ -67,10 +67,6 @@ public final class MirrorFile {
         throw new Invalid(problems);
     }
 
-    boolean isEmpty() {
-        return file.values().isEmpty() && file.errors().isEmpty();
-    }
-
     public boolean has(String key) {
         return file.values().containsKey(key);
     }

@@ -3,50 +3,45 @@ package io.kagami.cli.ledger;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Table;
 import io.kagami.cli.view.TopicNotes;
+import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.ledger.Receipt.PartitionReceipt;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeSet;
 
 /** The receipts of handovers. Unlike a failover, a handover has no loss to report. */
 final class HandoverReceipts {
     private HandoverReceipts() {}
 
-    static boolean isHandover(Map<String, Object> receipt) {
-        return Boolean.TRUE.equals(receipt.get("handover"));
-    }
-
-    static Table table(Collection<Map<String, Object>> receipts) {
+    static Table table(Collection<Receipt> receipts) {
         Table table = new Table("HANDED-OVER", "MIRROR", "TOPIC", "PARTITION", "END-OFFSET");
-        for (Map<String, Object> receipt : receipts) {
-            for (Map<?, ?> partition : LedgerRows.objects(receipt.get("partitions"))) {
+        for (Receipt receipt : receipts) {
+            for (PartitionReceipt partition : receipt.partitions()) {
                 table.row(
-                        LedgerRows.time(receipt.get("stoppedAtMs")),
-                        receipt.get("mirror"),
-                        receipt.get("topic"),
-                        partition.get("partition"),
-                        partition.get("endOffset"));
+                        LedgerRows.time(receipt.stoppedAtMs()),
+                        receipt.mirror(),
+                        receipt.topic(),
+                        partition.partition(),
+                        partition.endOffset());
             }
         }
         return table;
     }
 
     /** When the topics were handed over, and what the target did not get. */
-    static List<String> summary(Collection<Map<String, Object>> receipts) {
+    static List<String> summary(Collection<Receipt> receipts) {
         List<String> topics = new ArrayList<>();
         TreeSet<String> times = new TreeSet<>();
         TopicNotes notes = new TopicNotes();
-        for (Map<String, Object> receipt : receipts) {
-            String topic = String.valueOf(receipt.get("topic"));
+        for (Receipt receipt : receipts) {
+            String topic = receipt.topic();
             topics.add(topic);
-            times.add(LedgerRows.time(receipt.get("stoppedAtMs")));
-            if (Boolean.TRUE.equals(receipt.get("forced"))) {
+            times.add(LedgerRows.time(receipt.stoppedAtMs()));
+            if (receipt.forced()) {
                 notes.add(topic, "the handover was forced");
             }
-            if (receipt.get("differences") instanceof List<?> differences) {
-                differences.forEach(text -> notes.add(topic, String.valueOf(text)));
-            }
+            receipt.differences().forEach(text -> notes.add(topic, text));
         }
         List<String> lines = new ArrayList<>();
         lines.add("Handed over " + Numbers.of(topics.size(), "topic")

@@ -8,12 +8,12 @@ import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Ledger;
+import io.kagami.cli.wire.ListedEntry;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.status.CommandText;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -87,7 +87,7 @@ public final class LedgerCommand implements Callable<Integer> {
             throw new ParameterException(spec.commandLine(), "--lost-objects requires --acknowledge");
         }
         Predicate<String> wanted = wanted();
-        List<Map<String, Object>> entries = new ArrayList<>();
+        List<ListedEntry> entries = new ArrayList<>();
         try (Wire wire = connection.connect(clusters)) {
             Ledger ledger = new Ledger(wire, screen::printError);
             ledger.entries(mirror, wanted, entries::add);
@@ -115,9 +115,9 @@ public final class LedgerCommand implements Callable<Integer> {
         return ExitCode.DONE;
     }
 
-    private Answer listing(List<Map<String, Object>> entries) {
+    private Answer listing(List<ListedEntry> entries) {
         Answer answer = new LedgerSummary(screen, mirror).listing(entries, !topics.isEmpty());
-        List<Map<String, Object>> open = LedgerSummary.unacknowledged(entries);
+        List<ListedEntry> open = LedgerSummary.unacknowledged(entries);
         if (open.stream().anyMatch(this::isOwn)) {
             return answer.next("After a review", suggest(mirror, " --acknowledge"));
         }
@@ -126,20 +126,18 @@ public final class LedgerCommand implements Callable<Integer> {
                 : withClusterEntries(answer, open);
     }
 
-    private Answer acknowledgement(Ledger ledger, List<Map<String, Object>> entries) {
-        List<Map<String, Object>> own =
-                entries.stream().filter(this::isSelected).toList();
-        List<Map<String, Object>> open = LedgerSummary.unacknowledged(own);
+    private Answer acknowledgement(Ledger ledger, List<ListedEntry> entries) {
+        List<ListedEntry> own = entries.stream().filter(this::isSelected).toList();
+        List<ListedEntry> open = LedgerSummary.unacknowledged(own);
         ledger.acknowledge(own);
         Answer answer = new LedgerSummary(screen, mirror)
-                .acknowledgement(open.stream()
-                        .filter(entry -> entry.containsKey(Ledger.ACKNOWLEDGED))
-                        .toList());
+                .acknowledgement(
+                        open.stream().filter(entry -> entry.isAcknowledged()).toList());
         return withClusterEntries(answer, LedgerSummary.unacknowledged(entries));
     }
 
     /** Entries of the whole cluster are listed for every mirror, but {@code --mirror} does not acknowledge them. */
-    private Answer withClusterEntries(Answer answer, List<Map<String, Object>> open) {
+    private Answer withClusterEntries(Answer answer, List<ListedEntry> open) {
         int count = (int) open.stream().filter(entry -> !isOwn(entry)).count();
         return count == 0
                 ? answer
@@ -150,13 +148,13 @@ public final class LedgerCommand implements Callable<Integer> {
                         .next(suggest(null, ""));
     }
 
-    private boolean isOwn(Map<String, Object> entry) {
-        return mirror == null || mirror.equals(entry.get("mirror"));
+    private boolean isOwn(ListedEntry entry) {
+        return mirror == null || mirror.equals(entry.value().mirror());
     }
 
     /** Acknowledging a lost object gives up its records, so a routine clean-up must not include it. */
-    private boolean isSelected(Map<String, Object> entry) {
-        return isOwn(entry) && (lostObjects || !entry.containsKey("object"));
+    private boolean isSelected(ListedEntry entry) {
+        return isOwn(entry) && (lostObjects || entry.value().object() == null);
     }
 
     /** This command with the same topics. */
@@ -169,7 +167,7 @@ public final class LedgerCommand implements Callable<Integer> {
     }
 
     /** The entries are printed even after a failure, because some may be acknowledged by then. */
-    private void acknowledge(Ledger ledger, List<Map<String, Object>> entries) {
+    private void acknowledge(Ledger ledger, List<ListedEntry> entries) {
 
         int count;
         try {
@@ -183,9 +181,10 @@ public final class LedgerCommand implements Callable<Integer> {
         }
     }
 
-    private void print(List<Map<String, Object>> entries) {
+    private void print(List<ListedEntry> entries) {
         if (json) {
-            screen.out().println(Json.write(entries));
+            screen.out()
+                    .println(Json.write(entries.stream().map(ListedEntry::json).toList()));
         } else if (entries.isEmpty()) {
             screen.err()
                     .println("No entries: no truncation or offset gap was recorded. For the lag at "

@@ -4,7 +4,7 @@ import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TopicNotes;
-import io.kagami.cli.wire.Ledger;
+import io.kagami.cli.wire.ListedEntry;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
@@ -17,14 +17,12 @@ import java.util.stream.Collectors;
  * @param mirror null for all
  */
 record LedgerSummary(Screen screen, String mirror) {
-    static List<Map<String, Object>> unacknowledged(List<Map<String, Object>> entries) {
-        return entries.stream()
-                .filter(entry -> !entry.containsKey(Ledger.ACKNOWLEDGED))
-                .toList();
+    static List<ListedEntry> unacknowledged(List<ListedEntry> entries) {
+        return entries.stream().filter(entry -> !entry.isAcknowledged()).toList();
     }
 
     /** Shows the entries that are not acknowledged, or all if there are none. The newest of each kind come first. */
-    Answer listing(List<Map<String, Object>> entries, boolean filtered) {
+    Answer listing(List<ListedEntry> entries, boolean filtered) {
         Answer answer = new Answer(screen);
         String ledger = "The loss ledger" + scope() + " has ";
         String selection = filtered ? " for these topics." : ".";
@@ -32,20 +30,20 @@ record LedgerSummary(Screen screen, String mirror) {
             return answer.verdict(ledger + "no entries" + selection)
                     .fact("Not included", "the lag at a failover, which is in its receipt");
         }
-        List<Map<String, Object>> open = unacknowledged(entries);
-        List<Map<String, Object>> shown = open.isEmpty() ? entries : open;
+        List<ListedEntry> open = unacknowledged(entries);
+        List<ListedEntry> shown = open.isEmpty() ? entries : open;
         answer.verdict(ledger + count(shown.size(), open.isEmpty() ? "acknowledged " : "unacknowledged ") + selection);
         addTotals(answer, shown);
         if (shown.size() < entries.size()) {
             answer.fact("Not shown", count(entries.size() - shown.size(), "acknowledged ") + "; see --verbose");
         }
         for (int i = shown.size() - 1; i >= 0; i--) {
-            Map<String, Object> entry = shown.get(i);
+            ListedEntry entry = shown.get(i);
             answer.findings()
                     .add(
-                            String.valueOf(entry.get("kind")),
+                            entry.kind(),
                             LedgerView.place(entry) + LedgerView.offsets(entry),
-                            entry.get("action")
+                            entry.value().action()
                                     + LedgerView.salvaged(entry)
                                             .map(". "::concat)
                                             .orElse(""));
@@ -54,7 +52,7 @@ record LedgerSummary(Screen screen, String mirror) {
     }
 
     /** @param changed the entries that the command has acknowledged */
-    Answer acknowledgement(List<Map<String, Object>> changed) {
+    Answer acknowledgement(List<ListedEntry> changed) {
         Answer answer = new Answer(screen);
         if (changed.isEmpty()) {
             return answer.verdict("No selected entry" + scope() + " was left to acknowledge.");
@@ -68,26 +66,24 @@ record LedgerSummary(Screen screen, String mirror) {
         return mirror == null ? "" : " of mirror " + mirror;
     }
 
-    private static void addTotals(Answer answer, List<Map<String, Object>> entries) {
+    private static void addTotals(Answer answer, List<ListedEntry> entries) {
         Map<String, Long> kinds = entries.stream()
-                .collect(Collectors.groupingBy(
-                        entry -> String.valueOf(entry.get("kind")), TreeMap::new, Collectors.counting()));
+                .collect(Collectors.groupingBy(entry -> entry.kind(), TreeMap::new, Collectors.counting()));
         answer.fact(
                 "Kinds",
                 kinds.entrySet().stream()
                         .map(kind -> Numbers.count(kind.getValue()) + " " + kind.getKey())
                         .collect(Collectors.joining(", ")));
         List<String> topics = entries.stream()
-                .map(entry -> String.valueOf(entry.get("topic")))
+                .map(entry -> entry.value().topic())
                 .filter(topic -> !topic.isEmpty())
                 .distinct()
                 .toList();
         if (!topics.isEmpty()) {
             answer.fact("Topics", TopicNotes.names(topics));
         }
-        LongSummaryStatistics times = entries.stream()
-                .mapToLong(entry -> entry.get("timeMs") instanceof Long time ? time : -1)
-                .summaryStatistics();
+        LongSummaryStatistics times =
+                entries.stream().mapToLong(entry -> entry.value().timeMs()).summaryStatistics();
         String first = LedgerRows.time(times.getMin());
         String last = LedgerRows.time(times.getMax());
         answer.fact("Recorded", first.equals(last) ? first : first + " to " + last);

@@ -1,9 +1,8 @@
 package io.kagami.cli.ledger;
 
 import io.kagami.cli.view.Screen;
-import io.kagami.cli.wire.Ledger;
+import io.kagami.cli.wire.ListedEntry;
 import io.kagami.protocol.Printable;
-import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -20,38 +19,39 @@ final class LedgerView {
         this.columns = screen.size().get().columns();
     }
 
-    void print(Map<String, Object> entry) {
+    void print(ListedEntry entry) {
         screen.out()
-                .println(screen.bold(
-                        Printable.text(LedgerRows.time(entry.get("timeMs")) + "  " + place(entry) + offsets(entry))));
-        wrap(String.valueOf(entry.get("action")));
+                .println(screen.bold(Printable.text(
+                        LedgerRows.time(entry.value().timeMs()) + "  " + place(entry) + offsets(entry))));
+        wrap(entry.value().action());
         salvaged(entry).ifPresent(this::wrap);
-        wrap(entry.get("kind")
-                + ("".equals(entry.get("mirror")) ? "" : ", mirror " + entry.get("mirror"))
-                + (entry.get("bytes") instanceof Long bytes && bytes > 0 ? ", " + bytes + " bytes" : "")
-                + (entry.containsKey(Ledger.ACKNOWLEDGED)
-                        ? ", acknowledged " + LedgerRows.time(entry.get(Ledger.ACKNOWLEDGED))
-                        : ""));
+        wrap(entry.kind()
+                + ("".equals(entry.value().mirror())
+                        ? ""
+                        : ", mirror " + entry.value().mirror())
+                + (entry.value().bytes() > 0 ? ", " + entry.value().bytes() + " bytes" : "")
+                + (entry.isAcknowledged() ? ", acknowledged " + LedgerRows.time(entry.acknowledgedAtMs()) : ""));
         screen.out().println();
     }
 
-    static String place(Map<String, Object> entry) {
-        return "".equals(entry.get("topic")) ? "cluster" : entry.get("topic") + "-" + entry.get("partition");
+    static String place(ListedEntry entry) {
+        return "".equals(entry.value().topic())
+                ? "cluster"
+                : entry.value().topic() + "-" + entry.value().partition();
     }
 
-    static Optional<String> salvaged(Map<String, Object> entry) {
-        return entry.get("salvaged") instanceof Map<?, ?> file
-                ? Optional.of("Salvaged on broker " + file.get("broker") + ": " + file.get("path"))
-                : Optional.empty();
+    static Optional<String> salvaged(ListedEntry entry) {
+        return Optional.ofNullable(entry.value().salvaged())
+                .map(file -> "Salvaged on broker " + file.broker() + ": " + file.path());
     }
 
-    static String offsets(Map<String, Object> entry) {
-        if (!(entry.get("firstOffset") instanceof Long first) || first < 0) {
+    static String offsets(ListedEntry entry) {
+        long first = entry.value().firstOffset();
+        long last = entry.value().lastOffset();
+        if (first < 0) {
             return "";
         }
-        return entry.get("lastOffset") instanceof Long last && last > first
-                ? ", offsets " + first + " to " + last
-                : ", at offset " + first;
+        return last > first ? ", offsets " + first + " to " + last : ", at offset " + first;
     }
 
     /** A word is never split, so that a path can be copied. */

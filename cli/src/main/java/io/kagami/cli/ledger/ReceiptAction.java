@@ -15,6 +15,7 @@ import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.TopicSummary;
 import java.util.List;
 import java.util.Map;
@@ -63,18 +64,22 @@ public final class ReceiptAction extends MirrorAction {
 
     private int receipt(Wire wire, Predicate<String> shown) {
         Ledger ledger = new Ledger(wire, screen::printError);
-        Map<String, Map<String, Object>> last = ReceiptSummary.latest(ledger, mirror, shown);
         if (json) {
-            printJson(List.copyOf(last.values()));
-        } else if (last.isEmpty()) {
+            Map<Object, Object> byTopic = new TreeMap<>();
+            ledger.receiptsAsJson(mirror, shown, receipt -> byTopic.put(receipt.get("topic"), receipt));
+            printJson(List.copyOf(byTopic.values()));
+            return ExitCode.DONE;
+        }
+        Map<String, Receipt> last = ReceiptSummary.latest(ledger, mirror, shown);
+        if (last.isEmpty()) {
             requireKnown(wire, ledger, mirror);
             screen.err()
                     .println("No failover report: no " + (selection.isAll() ? "" : "selected ") + "topic of mirror "
                             + mirror + " has been stopped.");
         } else {
-            List<Map<String, Object>> handovers =
-                    last.values().stream().filter(HandoverReceipts::isHandover).toList();
-            last.values().removeIf(HandoverReceipts::isHandover);
+            List<Receipt> handovers =
+                    last.values().stream().filter(Receipt::handover).toList();
+            last.values().removeIf(Receipt::handover);
             if (!last.isEmpty()) {
                 printFailovers(last, isConcise() ? mirroredAgain(last.keySet()) : List.of());
             }
@@ -86,7 +91,7 @@ public final class ReceiptAction extends MirrorAction {
         return ExitCode.DONE;
     }
 
-    private void printHandovers(List<Map<String, Object>> receipts) {
+    private void printHandovers(List<Receipt> receipts) {
         if (byPartition || !screen.live()) {
             print(HandoverReceipts.table(receipts).lines());
         }
@@ -108,8 +113,8 @@ public final class ReceiptAction extends MirrorAction {
     }
 
     /** Shows the latest failover. Topics that are mirrored again, as after a drill, count only if there are no others. */
-    private Answer summary(Map<String, Map<String, Object>> last, List<String> mirroredAgain) {
-        Map<String, Map<String, Object>> current = new TreeMap<>(last);
+    private Answer summary(Map<String, Receipt> last, List<String> mirroredAgain) {
+        Map<String, Receipt> current = new TreeMap<>(last);
         mirroredAgain.forEach(current::remove);
         List<ReceiptSummary> failovers = ReceiptSummary.byFailover(current.isEmpty() ? last : current);
         Answer answer = failovers.get(0).answer(screen);
@@ -122,7 +127,7 @@ public final class ReceiptAction extends MirrorAction {
                                 + (current.isEmpty() ? "" : "; not counted above, but shown with --verbose"));
     }
 
-    private void printFailovers(Map<String, Map<String, Object>> last, List<String> mirroredAgain) {
+    private void printFailovers(Map<String, Receipt> last, List<String> mirroredAgain) {
         String offsets = suggest("receipt", List.of(mirror), given("--topics", "--exclude") + " --by-partition");
         if (isConcise() && byPartition) {
             print(summary(last, mirroredAgain).lines(0));
@@ -140,10 +145,8 @@ public final class ReceiptAction extends MirrorAction {
                 LedgerRows.offsetsAge(receipt)
                         .map(Printable::text)
                         .ifPresent((hasFixedLayout() ? screen.err() : screen.out())::println);
-                if (receipt.get("differences") instanceof List<?> differences) {
-                    differences.forEach(
-                            text -> screen.out().println(Printable.text(topic + " differs from the source: " + text)));
-                }
+                receipt.differences().forEach(text -> screen.out()
+                        .println(Printable.text(topic + " differs from the source: " + text)));
             });
             printNote(OFFSETS_LEGEND);
         }

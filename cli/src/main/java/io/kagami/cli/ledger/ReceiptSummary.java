@@ -11,6 +11,8 @@ import io.kagami.cli.view.OffsetFacts;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Ledger;
+import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.ledger.Receipt.PartitionReceipt;
 import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.StatusCode;
@@ -20,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
@@ -43,85 +46,75 @@ public final class ReceiptSummary {
     private final List<Note> notes = new ArrayList<>();
     private final LongSummaryStatistics times = new LongSummaryStatistics();
     private final List<OffsetFacts.Topic> offsets = new ArrayList<>();
-    /** The key {@code cut} of the receipts that have it, by topic. */
-    private final Map<String, Map<?, ?>> cuts = new LinkedHashMap<>();
+    /** By topic. */
+    private final Map<String, Receipt.Cut> cuts = new LinkedHashMap<>();
 
     private boolean cutMissed;
-    private final List<Map<?, ?>> truncations = new ArrayList<>();
-    private final List<Map<?, ?>> gaps = new ArrayList<>();
+    private final List<Receipt.Truncated> truncations = new ArrayList<>();
+    private final List<Receipt.Gap> gaps = new ArrayList<>();
 
     /** @param receipts by topic; not empty */
-    public ReceiptSummary(Map<String, Map<String, Object>> receipts) {
+    public ReceiptSummary(Map<String, Receipt> receipts) {
         receipts.forEach((topic, receipt) -> {
-            List<Map<?, ?>> partitions = LedgerRows.objects(receipt.get("partitions"));
+            List<PartitionReceipt> partitions = receipt.partitions();
             losses.put(
                     topic,
                     LossFacts.total(
                             partitions.stream().map(each -> loss(receipt, each)).toList()));
             partitions.stream()
-                    .filter(each -> each.get("remark") != null)
-                    .map(each -> each.get("remark").toString())
+                    .map(PartitionReceipt::remark)
+                    .filter(Objects::nonNull)
                     .distinct()
                     .forEach(remark -> notes.add(new Note(REMARK, topic, remark, Consequence.LOSES)));
-            for (Map<?, ?> partition : partitions) {
-                if (partition.get("offsetGap") instanceof Map<?, ?> gap) {
-                    gaps.add(gap);
-                }
-                if (partition.get("truncated") instanceof Map<?, ?> truncated) {
-                    truncations.add(truncated);
-                }
+            partitions.stream()
+                    .map(PartitionReceipt::offsetGap)
+                    .filter(Objects::nonNull)
+                    .forEach(gaps::add);
+            partitions.stream()
+                    .map(PartitionReceipt::truncated)
+                    .filter(Objects::nonNull)
+                    .forEach(truncations::add);
+            times.accept(receipt.stoppedAtMs());
+            cutMissed |= receipt.cutMissed();
+            if (receipt.cut() != null) {
+                cuts.put(topic, receipt.cut());
+                offsets.add(new OffsetFacts.Topic(receipt.cut().ageMs(), false, true));
+            } else if (receipt.offsetsAgeMs() != null) {
+                offsets.add(new OffsetFacts.Topic(receipt.offsetsAgeMs(), !receipt.hasGroups(), false));
             }
-            times.accept(number(receipt, "stoppedAtMs"));
-            cutMissed |= Boolean.TRUE.equals(receipt.get("cutMissed"));
-            if (receipt.get("cut") instanceof Map<?, ?> cut) {
-                cuts.put(topic, cut);
-                offsets.add(new OffsetFacts.Topic(number(cut, "ageMs"), false, true));
-            } else if (receipt.get("offsetsAgeMs") instanceof Long ageMs) {
-                boolean unread =
-                        LedgerRows.objects(receipt.get("groups")).isEmpty() && number(receipt, "groupsOmitted") <= 0;
-                offsets.add(new OffsetFacts.Topic(ageMs, unread, false));
-            }
-            if (receipt.get("differences") instanceof List<?> differences) {
-                addDifferences(topic, differences, receipt);
-            }
+            addDifferences(topic, receipt);
         });
     }
 
     /** A receipt of an earlier release has no codes, so any of its differences may be the one by which groups skip work. */
-    private void addDifferences(String topic, List<?> texts, Map<String, Object> receipt) {
-        List<Map<?, ?>> codes = LedgerRows.objects(receipt.get("differenceCodes"));
-        boolean maySkip = Boolean.TRUE.equals(receipt.get("cutMissed"))
-                || (receipt.get("maySkip") instanceof List<?> causes && !causes.isEmpty());
-        Consequence assumed = maySkip ? Consequence.SKIPS : Consequence.DIFFERS;
-        for (int i = 0; i < texts.size(); i++) {
-            Map<?, ?> code = i < codes.size() ? codes.get(i) : Map.of("code", assumed, "consequence", assumed);
-            notes.add(new Note(
-                    String.valueOf(code.get("code")),
-                    topic,
-                    String.valueOf(texts.get(i)),
-                    Consequence.named(String.valueOf(code.get("consequence")))));
+    private void addDifferences(String topic, Receipt receipt) {
+        List<Receipt.Difference> codes = receipt.differenceCodes();
+        Consequence assumed =
+                receipt.cutMissed() || !receipt.maySkip().isEmpty() ? Consequence.SKIPS : Consequence.DIFFERS;
+        for (int i = 0; i < receipt.differences().size(); i++) {
+            Receipt.Difference code = i < codes.size() ? codes.get(i) : new Receipt.Difference(assumed.name(), assumed);
+            notes.add(new Note(code.code(), topic, receipt.differences().get(i), code.consequence()));
         }
     }
 
     /** Reads the last receipt of each selected topic. */
-    public static Map<String, Map<String, Object>> latest(Ledger ledger, String mirror, Predicate<String> topics) {
-        Map<String, Map<String, Object>> last = new TreeMap<>();
-        ledger.receipts(mirror, topics, receipt -> last.put(String.valueOf(receipt.get("topic")), receipt));
+    public static Map<String, Receipt> latest(Ledger ledger, String mirror, Predicate<String> topics) {
+        Map<String, Receipt> last = new TreeMap<>();
+        ledger.receipts(mirror, topics, receipt -> last.put(receipt.topic(), receipt));
         return last;
     }
 
     /** One summary for each failover, the latest first. All drains share one, because a drain can stop each topic at a time of its own. */
-    static List<ReceiptSummary> byFailover(Map<String, Map<String, Object>> receipts) {
-        Map<Long, Map<String, Map<String, Object>>> byStop = new TreeMap<>();
+    static List<ReceiptSummary> byFailover(Map<String, Receipt> receipts) {
+        Map<Long, Map<String, Receipt>> byStop = new TreeMap<>();
         receipts.forEach((topic, receipt) -> byStop.computeIfAbsent(
-                        Boolean.TRUE.equals(receipt.get("drained")) ? DRAINS : number(receipt, "stopId"),
-                        id -> new TreeMap<>())
+                        receipt.drained() ? DRAINS : receipt.stopId(), id -> new TreeMap<>())
                 .put(topic, receipt));
-        List<Map<String, Map<String, Object>>> failovers = new ArrayList<>();
+        List<Map<String, Receipt>> failovers = new ArrayList<>();
         long endMs = Long.MIN_VALUE;
         for (var stop : byStop.entrySet()) {
             LongSummaryStatistics stopped = stop.getValue().values().stream()
-                    .mapToLong(receipt -> number(receipt, "stoppedAtMs"))
+                    .mapToLong(receipt -> receipt.stoppedAtMs())
                     .summaryStatistics();
             if (stopped.getMin() > endMs) {
                 failovers.add(new TreeMap<>());
@@ -169,10 +162,7 @@ public final class ReceiptSummary {
         if (!cuts.isEmpty()) {
             CutFacts.addReached(
                     answer,
-                    cuts.values().stream()
-                            .mapToLong(cut -> number(cut, "ageMs"))
-                            .max()
-                            .orElseThrow(),
+                    cuts.values().stream().mapToLong(cut -> cut.ageMs()).max().orElseThrow(),
                     cuts.size() == losses.size() ? "" : " only by " + TopicNotes.names(List.copyOf(cuts.keySet())));
         }
         if (isDrained() && !offsets.isEmpty()) {
@@ -180,7 +170,7 @@ public final class ReceiptSummary {
         } else {
             OffsetFacts.add(answer, offsets);
         }
-        CutFacts.addAssumption(answer, cuts.values().stream().anyMatch(cut -> Boolean.TRUE.equals(cut.get("counted"))));
+        CutFacts.addAssumption(answer, cuts.values().stream().anyMatch(cut -> cut.counted()));
         GapFacts.addResult(answer, gaps);
         Findings findings = answer.findings();
         notes.stream()
@@ -221,19 +211,15 @@ public final class ReceiptSummary {
         return lines;
     }
 
-    private static FailoverLoss loss(Map<?, ?> receipt, Map<?, ?> partition) {
+    private static FailoverLoss loss(Receipt receipt, PartitionReceipt partition) {
         return FailoverLoss.ofReceipt(
-                number(receipt, "stoppedAtMs"),
-                Boolean.TRUE.equals(receipt.get("drained")),
-                number(partition, "recordsBehind"),
-                partition.get("truncated") instanceof Map<?, ?> truncated ? number(truncated, "offsets") : 0,
-                Boolean.TRUE.equals(partition.get("sourceSilent")),
-                number(partition, "sourceEndAgeMs"),
-                number(partition, "msBehind"),
-                LedgerRows.objects(partition.get("aborted")).size());
-    }
-
-    private static long number(Map<?, ?> object, String key) {
-        return object.get(key) instanceof Long value ? value : -1;
+                receipt.stoppedAtMs(),
+                receipt.drained(),
+                partition.recordsBehind(),
+                partition.truncatedOffsets(),
+                partition.sourceSilent(),
+                partition.sourceEndAgeMs(),
+                partition.msBehind(),
+                partition.aborted().size());
     }
 }

@@ -3,11 +3,10 @@ package io.kagami.cli.salvage;
 import io.kagami.cli.wire.Ledger;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.PlainBatches;
 import java.util.HashSet;
-import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -24,16 +23,15 @@ enum Recomputation {
     UNKNOWN;
 
     static Recomputation of(Wire wire, String topic, Consumer<String> warnings) {
-        AtomicReference<Map<String, Object>> last = new AtomicReference<>();
-        Set<Object> mirrorsWithGroups = new HashSet<>();
+        AtomicReference<Receipt> last = new AtomicReference<>();
+        Set<String> mirrorsWithGroups = new HashSet<>();
         try {
             new Ledger(wire, warnings).receipts(null, any -> true, receipt -> {
-                if (topic.equals(receipt.get("topic"))) {
+                if (topic.equals(receipt.topic())) {
                     last.set(receipt);
                 }
-                if (receipt.containsKey("groupsOmitted")
-                        || (receipt.get("groups") instanceof List<?> rows && !rows.isEmpty())) {
-                    mirrorsWithGroups.add(receipt.get("mirror"));
+                if (receipt.hasGroups()) {
+                    mirrorsWithGroups.add(receipt.mirror());
                 }
             });
         } catch (Refused e) {
@@ -43,13 +41,11 @@ enum Recomputation {
                         e);
             }
         }
-        Map<String, Object> stop = last.get();
-        if (stop == null || stop.containsKey("handover")) {
+        Receipt stop = last.get();
+        if (stop == null || stop.handover()) {
             return UNKNOWN;
         }
-        return stop.containsKey("cut")
-                        || stop.containsKey("cutMissed")
-                        || mirrorsWithGroups.contains(stop.get("mirror"))
+        return stop.cut() != null || stop.cutMissed() || mirrorsWithGroups.contains(stop.mirror())
                 ? POSSIBLE
                 : UNLIKELY;
     }

@@ -66,7 +66,7 @@ public final class SalvageAction extends MirrorAction {
             clusterId = wire.metadata(List.of()).clusterId();
             // The ledger also has the files of interrupted commands and of failed pushes.
             new Ledger(wire, screen::printError).entries(mirror, saved::containsKey, entry -> {
-                TopicResult result = results.get(String.valueOf(entry.get("topic")));
+                TopicResult result = results.get(entry.value().topic());
                 files.add(
                         entry,
                         value(result, "stopId").orElse(-1L),

@@ -1,6 +1,9 @@
 package io.kagami.cli.salvage;
 
-import io.kagami.cli.wire.Ledger;
+import io.kagami.cli.wire.ListedEntry;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry.Kind;
+import io.kagami.protocol.ledger.Salvaged;
 import io.kagami.protocol.status.CommandText;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -12,7 +15,6 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** The files of saved tails that the operator has not acknowledged, and the commands that append them. */
 final class TailFiles {
@@ -28,7 +30,7 @@ final class TailFiles {
     private final Map<String, List<Origin>> origins = new HashMap<>();
     private final List<String> copies = new ArrayList<>();
     private final List<Map<String, Object>> json = new ArrayList<>();
-    private final Map<String, Map<Object, Place>> last = new HashMap<>();
+    private final Map<String, Map<Integer, Place>> last = new HashMap<>();
     private final Map<Place, List<String>> paths = new TreeMap<>(
             Comparator.comparingInt(Place::turn).thenComparingInt(Place::node).thenComparing(Place::topic));
 
@@ -39,25 +41,24 @@ final class TailFiles {
      * @param firstMark entries with a lower mark belong to an earlier stop, after which the topic was mirrored again
      * @param endMark the end of this stop's marks; other files of a push can have any mark
      */
-    void add(Map<String, Object> entry, long stopId, long firstMark, long endMark) {
+    void add(ListedEntry listed, long stopId, long firstMark, long endMark) {
+        LedgerEntry entry = listed.value();
+        Salvaged file = entry.salvaged();
         // The tail repeats what the cut has truncated, and the operator may have produced that file.
-        if ("BEYOND_CUT".equals(entry.get("kind"))
-                && ((Number) entry.get("mark")).longValue() == stopId
-                && entry.get("salvaged") instanceof Map<?, ?> cut) {
-            addOrigin(entry, ((Number) cut.get("broker")).intValue(), directoryOf((String) cut.get("path")));
+        if (entry.kind() == Kind.BEYOND_CUT && entry.mark() == stopId && file != null) {
+            addOrigin(entry, file.broker(), directoryOf(file.path()));
         }
-        if (!List.of("TAIL_SALVAGED", "TARGET_SALVAGED").contains(entry.get("kind"))
-                || ((Number) entry.get("mark")).longValue() < firstMark
-                || ((Number) entry.get("mark")).longValue() >= endMark) {
+        if ((entry.kind() != Kind.TAIL_SALVAGED && entry.kind() != Kind.TARGET_SALVAGED)
+                || entry.mark() < firstMark
+                || entry.mark() >= endMark) {
             return;
         }
-        Map<?, ?> file = (Map<?, ?>) entry.get("salvaged");
-        String topic = (String) entry.get("topic");
-        int holder = ((Number) file.get("broker")).intValue();
-        String path = (String) file.get("path");
+        String topic = entry.topic();
+        int holder = file.broker();
+        String path = file.path();
         String directory = directoryOf(path);
         Origin origin = addOrigin(entry, holder, directory);
-        if (entry.containsKey(Ledger.ACKNOWLEDGED)) {
+        if (listed.isAcknowledged()) {
             return;
         }
         int node = origin.node();
@@ -67,15 +68,19 @@ final class TailFiles {
                 copied ? origin.directory() + "node" + holder + "." + path.substring(directory.length()) : path;
         Place place = last.computeIfAbsent(topic, name -> new HashMap<>())
                 .merge(
-                        entry.get("partition"),
+                        entry.partition(),
                         new Place(0, node, topic),
                         (before, first) -> before.node() == node ? before : new Place(before.turn() + 1, node, topic));
         paths.computeIfAbsent(place, any -> new ArrayList<>()).add(produced);
 
         Map<String, Object> row = new LinkedHashMap<>();
-        Stream.of("topic", "partition", "firstOffset", "lastOffset", "bytes")
-                .forEach(key -> row.put(key, entry.get(key)));
-        Stream.of("broker", "path").forEach(key -> row.put(key, file.get(key)));
+        row.put("topic", topic);
+        row.put("partition", entry.partition());
+        row.put("firstOffset", entry.firstOffset());
+        row.put("lastOffset", entry.lastOffset());
+        row.put("bytes", entry.bytes());
+        row.put("broker", holder);
+        row.put("path", path);
         if (copied) {
             row.put("copyTo", new TreeMap<>(Map.of("broker", node, "path", produced)));
             copies.add("  " + CommandText.quoted(path) + " on node " + holder + " to " + CommandText.quoted(produced)
@@ -89,11 +94,11 @@ final class TailFiles {
     }
 
     /** A file that overlaps an earlier one is produced from the same directory, because only that journal can skip the repeated records. */
-    private Origin addOrigin(Map<String, Object> entry, int holder, String directory) {
-        long firstOffset = ((Number) entry.get("firstOffset")).longValue();
-        long lastOffset = ((Number) entry.get("lastOffset")).longValue();
+    private Origin addOrigin(LedgerEntry entry, int holder, String directory) {
+        long firstOffset = entry.firstOffset();
+        long lastOffset = entry.lastOffset();
         List<Origin> earlier =
-                origins.computeIfAbsent(entry.get("topic") + "-" + entry.get("partition"), any -> new ArrayList<>());
+                origins.computeIfAbsent(entry.topic() + "-" + entry.partition(), any -> new ArrayList<>());
         Origin origin = earlier.stream()
                 .filter(other -> other.firstOffset() <= lastOffset && firstOffset <= other.lastOffset())
                 .findFirst()

@@ -128,7 +128,8 @@ public final class Completions {
     }
 
     static boolean isPath(ArgSpec argument) {
-        return List.of(argument.auxiliaryTypes()).contains(Path.class);
+        return List.of(argument.auxiliaryTypes()).contains(Path.class)
+                || List.of("FILE", "DIR").contains(argument.paramLabel());
     }
 
     private Stream<String> resources(OptionSpec option, List<String> before) {

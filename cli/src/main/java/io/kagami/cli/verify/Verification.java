@@ -157,24 +157,22 @@ public final class Verification {
                         scope.mirror(),
                         topic -> topic.isEmpty() || metadata.topics().containsKey(topic),
                         entry -> {
-                            String topic = String.valueOf(entry.get("topic"));
+                            String topic = entry.value().topic();
                             if (topic.isEmpty()) {
                                 // The entry is about the whole cluster.
-                                ledger.add(topic, -1, String.valueOf(entry.get("kind")), -1);
+                                ledger.add(topic, -1, entry.kind(), -1);
                             } else if (metadata.topics()
                                             .get(topic)
                                             .topicId()
-                                            .toString()
-                                            .equals(entry.get("topicId"))
-                                    && entry.get("partition") instanceof Number partition
-                                    && entry.get("firstOffset") instanceof Number first
+                                            .equals(entry.value().topicId())
                                     && (scope.partitions().isEmpty()
-                                            || scope.partitions().contains(partition.intValue()))) {
+                                            || scope.partitions()
+                                                    .contains(entry.value().partition()))) {
                                 ledger.add(
                                         topic,
-                                        partition.intValue(),
-                                        String.valueOf(entry.get("kind")),
-                                        first.longValue());
+                                        entry.value().partition(),
+                                        entry.kind(),
+                                        entry.value().firstOffset());
                             }
                         });
         return ledger.findings();

@@ -1,5 +1,6 @@
 package io.kagami.cli.view;
 
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.LossText;
 import io.kagami.protocol.status.Notice;
@@ -73,12 +74,10 @@ public final class CutFacts {
                 + (lost == 0 ? "" : " (no input is known for " + Numbers.count(lost) + ")");
     }
 
-    /** @param truncations the {@code truncated} objects of receipts */
-    public static void addTruncated(Answer answer, List<Map<?, ?>> truncations) {
-        long offsets = truncations.stream()
-                .mapToLong(each -> (Long) each.get("offsets"))
-                .sum();
-        boolean saved = truncations.stream().allMatch(each -> Boolean.TRUE.equals(each.get("salvaged")));
+    public static void addTruncated(Answer answer, List<Receipt.Truncated> truncations) {
+        long offsets =
+                truncations.stream().mapToLong(Receipt.Truncated::offsets).sum();
+        boolean saved = truncations.stream().allMatch(Receipt.Truncated::salvaged);
         if (offsets > 0) {
             answer.fact(
                     "Truncation",

@@ -1,5 +1,6 @@
 package io.kagami.cli.view;
 
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
@@ -32,11 +33,10 @@ public final class GapFacts {
                 .sum()));
     }
 
-    /** @param gaps the {@code offsetGap} objects of receipts */
-    public static void addResult(Answer answer, List<Map<?, ?>> gaps) {
-        boolean estimated = gaps.stream().anyMatch(gap -> Boolean.TRUE.equals(gap.get("estimated")));
+    public static void addResult(Answer answer, List<Receipt.Gap> gaps) {
+        boolean estimated = gaps.stream().anyMatch(gap -> gap.estimated());
         gaps.stream()
-                .mapToLong(gap -> (Long) gap.get("endOffset") - (Long) gap.get("startOffset"))
+                .mapToLong(gap -> gap.endOffset() - gap.startOffset())
                 .max()
                 .ifPresent(
                         largest -> answer.fact(LABEL, upTo(largest) + (estimated ? "; an estimate, not a bound" : "")));

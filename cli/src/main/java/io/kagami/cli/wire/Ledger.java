@@ -9,22 +9,20 @@ import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.ledger.LedgerJson;
+import io.kagami.protocol.ledger.Receipt;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 
 /** Reads the loss ledger of a cluster, piece by piece. */
 public final class Ledger {
-    /** The members that an entry has in addition to the stored ones. Only an acknowledged entry has the time. */
-    public static final String ID = "id";
-
-    public static final String ACKNOWLEDGED = "acknowledgedAtMs";
 
     private final Wire wire;
     private final Consumer<String> warnings;
@@ -36,28 +34,35 @@ public final class Ledger {
     }
 
     /** Losses, oldest first. {@code mirror} null for all */
-    public void entries(String mirror, Predicate<String> topics, Consumer<Map<String, Object>> each) {
-        read(false, mirror, topics, each);
+    public void entries(String mirror, Predicate<String> topics, Consumer<ListedEntry> each) {
+        read(false, mirror, topics, (json, state) -> {
+            ListedEntry entry = new ListedEntry(json);
+            entry.setState(state);
+            each.accept(entry);
+        });
     }
 
     /** Receipts of stops, oldest first. {@code mirror} null for all */
-    public void receipts(String mirror, Predicate<String> topics, Consumer<Map<String, Object>> each) {
-        read(true, mirror, topics, each);
+    public void receipts(String mirror, Predicate<String> topics, Consumer<Receipt> each) {
+        receiptsAsJson(mirror, topics, json -> each.accept(LedgerJson.receipt(json)));
+    }
+
+    /** As {@link #receipts}, with the members that this release does not know. */
+    public void receiptsAsJson(String mirror, Predicate<String> topics, Consumer<Map<String, Object>> each) {
+        read(true, mirror, topics, (json, state) -> each.accept(json));
     }
 
     /** Acknowledges exactly these results of {@link #entries}, updates them, and returns how many have changed. */
-    public int acknowledge(List<Map<String, Object>> entries) {
-        Map<Uuid, Map<String, Object>> byId = new HashMap<>();
+    public int acknowledge(List<ListedEntry> entries) {
+        Map<Uuid, ListedEntry> byId = new HashMap<>();
         Map<String, List<Uuid>> byMirror = new TreeMap<>();
-        for (Map<String, Object> entry : entries) {
-            if (!(entry.get(ID) instanceof String text)) {
-                throw new Refused("The broker at " + wire.address()
-                        + " does not support acknowledgements. Upgrade all nodes first.");
-            }
-            if (!entry.containsKey(ACKNOWLEDGED)) {
-                Uuid id = Uuid.fromString(text);
+        for (ListedEntry entry : entries) {
+            Uuid id = entry.id()
+                    .orElseThrow(() -> new Refused("The broker at " + wire.address()
+                            + " does not support acknowledgements. Upgrade all nodes first."));
+            if (!entry.isAcknowledged()) {
                 byId.put(id, entry);
-                byMirror.computeIfAbsent(String.valueOf(entry.get("mirror")), mirror -> new ArrayList<>())
+                byMirror.computeIfAbsent(entry.value().mirror(), mirror -> new ArrayList<>())
                         .add(id);
             }
         }
@@ -75,18 +80,16 @@ public final class Ledger {
                 changed.addAll(response.acknowledged());
             }
         });
-        changed.forEach(state -> addState(byId.get(state.id()), state));
+        changed.forEach(state -> byId.get(state.id()).setState(state));
         return changed.size();
     }
 
-    private static void addState(Map<String, Object> entry, LedgerEntryState state) {
-        entry.put(ID, state.id().toString());
-        if (state.acknowledgedAtMs() >= 0) {
-            entry.put(ACKNOWLEDGED, state.acknowledgedAtMs());
-        }
-    }
-
-    private void read(boolean receipts, String mirror, Predicate<String> topics, Consumer<Map<String, Object>> each) {
+    /** @param each gets null for the state if the broker sends none */
+    private void read(
+            boolean receipts,
+            String mirror,
+            Predicate<String> topics,
+            BiConsumer<Map<String, Object>, LedgerEntryState> each) {
         long from = 0;
         while (from >= 0) {
             ReadMirrorLedgerResponse answer = wire.mirrors(
@@ -100,13 +103,10 @@ public final class Ledger {
                         "Warning: the node cannot reach the metadata quorum, so later receipts and ledger entries may be missing. Repeat the command on another node.");
             }
             for (int i = 0; i < answer.texts().size(); i++) {
-                Map<String, Object> record =
-                        new LinkedHashMap<>(parse(answer.texts().get(i)));
-                if (i < answer.states().size()) {
-                    addState(record, answer.states().get(i));
-                }
+                Map<String, Object> record = parse(answer.texts().get(i));
                 if (topics.test(String.valueOf(record.get("topic")))) {
-                    each.accept(record);
+                    each.accept(
+                            record, i < answer.states().size() ? answer.states().get(i) : null);
                 }
             }
             if (answer.nextOffset() >= 0 && answer.nextOffset() <= from) {

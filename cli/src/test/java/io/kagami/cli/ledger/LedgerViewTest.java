@@ -3,11 +3,13 @@ package io.kagami.cli.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.view.Screen;
-import io.kagami.cli.wire.Ledger;
+import io.kagami.cli.wire.ListedEntry;
+import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.HashMap;
 import java.util.Map;
+import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
 class LedgerViewTest {
@@ -16,10 +18,12 @@ class LedgerViewTest {
         StringWriter text = new StringWriter();
         PrintWriter out = new PrintWriter(text);
         Map<String, Object> entry = new HashMap<>(Map.of("timeMs", 0L, "mirror", "m", "topic", "t", "partition", 1L));
-        entry.putAll(Map.of("kind", "FAILBACK_CUT", "firstOffset", 0L, "lastOffset", 9L, Ledger.ACKNOWLEDGED, 1000L));
+        entry.putAll(Map.of("kind", "FAILBACK_CUT", "firstOffset", 0L, "lastOffset", 9L));
         entry.put("action", "the destination log was truncated, because an operator requested a recopy");
 
-        new LedgerView(new Screen(out, out, true, 64, false, false)).print(entry);
+        ListedEntry listed = new ListedEntry(entry);
+        listed.setState(new LedgerEntryState(Uuid.ONE_UUID, 1000));
+        new LedgerView(new Screen(out, out, true, 64, false, false)).print(listed);
 
         assertThat(text.toString().lines())
                 .containsExactly(

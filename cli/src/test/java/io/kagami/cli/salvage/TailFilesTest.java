@@ -2,9 +2,11 @@ package io.kagami.cli.salvage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.cli.wire.Ledger;
+import io.kagami.cli.wire.ListedEntry;
+import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import java.util.HashMap;
 import java.util.Map;
+import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
 class TailFilesTest {
@@ -35,19 +37,19 @@ class TailFilesTest {
     }
 
     /** Each file has the next two offsets. */
-    private Map<String, Object> entry(String kind, int partition, int node, String path) {
+    private ListedEntry entry(String kind, long partition, long node, String path) {
         Map<String, Object> entry =
-                new HashMap<>(Map.of("kind", kind, "mark", 1, "topic", "t", "partition", partition));
+                new HashMap<>(Map.of("kind", kind, "mark", 1L, "topic", "t", "partition", partition));
         entry.put("salvaged", Map.of("broker", node, "path", path));
         entry.put("firstOffset", nextOffset++);
         entry.put("lastOffset", nextOffset++);
-        return entry;
+        return new ListedEntry(entry);
     }
 
     @Test
     void overlappingFilesAreProducedFromTheDirectoryOfTheFirstEvenIfItIsAcknowledged() {
-        Map<String, Object> first = entry("TAIL_SALVAGED", 0, 1, "/a/first");
-        first.put(Ledger.ACKNOWLEDGED, Map.of());
+        ListedEntry first = entry("TAIL_SALVAGED", 0, 1, "/a/first");
+        first.setState(new LedgerEntryState(Uuid.ONE_UUID, 1000));
         files.add(first, 1, 1, 2);
         nextOffset--;
         add("TARGET_SALVAGED", 0, 2, "/b/second");

@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import picocli.CommandLine;
 
 /** Every {@code kagami} command that the product or its manual suggests exists and parses. */
 class SuggestedCommandsTest {
@@ -117,27 +116,6 @@ class SuggestedCommandsTest {
         String[] arguments = Words.parse(command).arguments(null).toArray(String[]::new);
         Shell.commandLine(Screen.plain(nowhere, nowhere), recorder, arguments).execute(arguments);
         return servers;
-    }
-
-    /** The launcher sends these commands to the broker module, and the model only describes them. */
-    @ParameterizedTest
-    @CsvSource({
-        "server, ServerArguments",
-        "storage adopt, tools/adopt/AdoptArguments",
-        "storage add-scram, tools/AddScramCommand",
-        "storage free, tools/FreeSpaceCommand",
-        "storage recover, tools/recover/RecoverCommand"
-    })
-    void theBrokerDeclaresEachOptionThatTheModelHasForIt(String path, String parser) {
-        CommandLine command = PARSER.root();
-        for (String name : path.split(" ", -1)) {
-            command = command.getSubcommands().get(name);
-        }
-        assertThat(Checkout.read(Checkout.root().resolve("broker/src/main/java/io/kagami/broker/" + parser + ".java")))
-                .contains(command.getCommandSpec().options().stream()
-                        .filter(option -> !option.usageHelp() && !option.versionHelp())
-                        .map(option -> '"' + option.longestName() + '"')
-                        .toList());
     }
 
     @ParameterizedTest

@@ -161,13 +161,13 @@ public final class Operator implements AutoCloseable {
     /** The loss ledger, of this topic. */
     public List<Map<String, Object>> ledger(String topic) {
         List<Map<String, Object>> entries = new ArrayList<>();
-        new Ledger(wire, System.err::println).entries(null, topic::equals, entries::add);
+        new Ledger(wire, System.err::println).entries(null, topic::equals, entry -> entries.add(entry.json()));
         return entries;
     }
 
     public List<Map<String, Object>> receipts(String topic) {
         List<Map<String, Object>> receipts = new ArrayList<>();
-        new Ledger(wire, System.err::println).receipts(null, topic::equals, receipts::add);
+        new Ledger(wire, System.err::println).receiptsAsJson(null, topic::equals, receipts::add);
         return receipts;
     }
 

@@ -39,10 +39,6 @@ public final class SegmentReader implements BatchScan.Source, Closeable {
         return file != null;
     }
 
-    public long size() {
-        return size;
-    }
-
     /** The last read error. It may be transient, so the bytes must not be given up. */
     public Optional<IOException> failure() {
         return Optional.ofNullable(failure);

@@ -31,8 +31,4 @@ public record Failure(Notice cause, boolean permanent, boolean realign, boolean 
     public static Failure permanent(Notice cause) {
         return new Failure(cause, true, false, false);
     }
-
-    public String text() {
-        return cause.text();
-    }
 }

@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.copy.start.Discovery;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.PartitionName;
@@ -39,6 +38,7 @@ import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.FindingKind;

@@ -1,6 +1,5 @@
 package io.kagami.mirror.peer;
 
-import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.core.PushCost;
@@ -8,6 +7,7 @@ import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.Notice;
 import java.util.List;
 import java.util.concurrent.CompletionStage;

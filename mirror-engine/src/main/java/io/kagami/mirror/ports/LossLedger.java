@@ -1,8 +1,8 @@
 package io.kagami.mirror.ports;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
-import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.protocol.MirrorMessages.MirrorLoss;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.Notice;
 import java.util.List;

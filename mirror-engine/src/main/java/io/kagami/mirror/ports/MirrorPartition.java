@@ -1,9 +1,9 @@
 package io.kagami.mirror.ports;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
-import io.kagami.mirror.copy.align.core.LedgerEntry.Kind;
-import io.kagami.mirror.copy.align.core.Salvaged;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry.Kind;
+import io.kagami.protocol.ledger.Salvaged;
 import org.apache.kafka.common.Uuid;
 
 /** Names one mirror partition on this side; {@code topicId} is the local topic's id. */

@@ -1,9 +1,9 @@
 package io.kagami.mirror.status;
 
 import io.kagami.log.core.Removal.Extent;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
-import io.kagami.mirror.copy.align.core.Salvaged;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.Salvaged;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 

@@ -1,8 +1,8 @@
 package io.kagami.mirror.status;
 
 import io.kagami.mirror.copy.align.core.CopyBack;
-import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.FailoverLoss;
 import java.util.List;
 import java.util.Optional;

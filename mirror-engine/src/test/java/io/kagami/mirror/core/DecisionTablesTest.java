@@ -15,7 +15,7 @@ import io.kagami.mirror.core.role.MetadataDiff;
 import io.kagami.mirror.core.role.MetadataDiff.Finding;
 import io.kagami.mirror.core.role.RoleFlags;
 import io.kagami.mirror.core.role.TopicRole;
-import io.kagami.mirror.sync.offsets.core.GroupDifference;
+import io.kagami.protocol.ledger.GroupDifference;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;

@@ -1,5 +1,8 @@
 package io.kagami.mirror.loop;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import io.kagami.mirror.loop.Pending;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.protocol.client.Reply;
@@ -23,6 +26,46 @@ class MirrorExecutorTest {
         response.complete(new RecordingReply());
 
         assertThat(events).containsExactly("closed");
+    }
+
+    @Test
+    void theEndOfAChainRunsWithinItsCompletionAndGetsTheUnwrappedFailure() {
+        CompletableFuture<String> response = new CompletableFuture<>();
+        new ManualLoop()
+                .whenDone(response.thenApply(String::strip), events::add, failure -> events.add(failure.getMessage()));
+
+        response.completeExceptionally(new IllegalStateException("refused"));
+
+        assertThat(events).containsExactly("refused");
+    }
+
+    @Test
+    void theLoopGetsTheExceptionOfAChainsEnd() {
+        ManualLoop loop = new ManualLoop();
+        IllegalStateException bug = new IllegalStateException();
+
+        loop.whenDone(
+                completedFuture("value"),
+                value -> {
+                    throw bug;
+                },
+                failure -> events.add("failed"));
+
+        assertThatThrownBy(() -> loop.run(0)).hasCause(bug);
+        assertThat(events).isEmpty();
+    }
+
+    @Test
+    void aBatchIsServedInItsOrder() {
+        List<Pending<String, String>> batch = new ArrayList<>();
+        List.of("a", "b").forEach(request -> Pending.<String, String>enqueue(request, batch::add)
+                .thenAccept(events::add));
+        CompletableFuture<String> response = new CompletableFuture<>();
+        Pending.serve(batch, response, String::concat);
+
+        response.complete("to ");
+
+        assertThat(events).containsExactly("to a", "to b");
     }
 
     private final class RecordingReply implements Reply {

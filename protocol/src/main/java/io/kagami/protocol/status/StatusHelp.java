@@ -14,6 +14,17 @@ public final class StatusHelp {
         return code.remedy() == null ? "" : bracketed(code.remedy().template());
     }
 
+    /** What applications can get after a failover; empty if no record is affected. */
+    public static String consequence(StatusCode code) {
+        return switch (code.consequence()) {
+            case LOSES -> "Records can be missing.";
+            case SKIPS -> "A consumer can skip records, or work whose output is missing.";
+            case TEARS -> "Transactions can be torn or repeated.";
+            case REPEATS -> "A consumer can get records again.";
+            case DIFFERS -> "";
+        };
+    }
+
     private static String bracketed(String template) {
         return template.replace('<', '[').replace('>', ']');
     }

@@ -56,7 +56,7 @@ class CatalogueTest {
 
     /** With {@code -Dkagami.docs.update=true} it rewrites the tables first. Each comment between the codes names a heading of the page. */
     @Test
-    void theManualListsEveryCodeWithItsCauseAndRemedyAndEveryFindingKind() throws IOException {
+    void theManualListsTheCodesThatNeedAnOperatorAndEveryFindingKind() throws IOException {
         Path page = Path.of("..", "docs", "reference", "status-codes.md");
         Map<String, List<String>> tables = tables();
         List<String> current = new ArrayList<>();
@@ -79,7 +79,10 @@ class CatalogueTest {
                 .as("regenerate with -Dkagami.docs.update=true")
                 .containsExactlyElementsOf(current)
                 .filteredOn(line -> line.startsWith("| `"))
-                .hasSize(StatusCode.values().length + FindingKind.values().length);
+                .hasSize((int) Stream.of(StatusCode.values())
+                                .filter(CatalogueTest::needsOperator)
+                                .count()
+                        + FindingKind.values().length);
     }
 
     /** The rows under each heading. */
@@ -89,7 +92,7 @@ class CatalogueTest {
         for (MatchResult match : matches(HEADING_OR_CODE, "StatusCode.java")) {
             if (match.group(1) != null) {
                 heading = match.group(1);
-            } else {
+            } else if (needsOperator(StatusCode.valueOf(match.group(2)))) {
                 tables.computeIfAbsent(heading, key -> new ArrayList<>()).add(row(StatusCode.valueOf(match.group(2))));
             }
         }
@@ -109,7 +112,12 @@ class CatalogueTest {
 
     private static String row(StatusCode code) {
         String remedy = code.remedy() == null ? "" : "`" + code.remedy() + "`: " + StatusHelp.remedy(code) + " ";
-        return "| `" + code + "` | " + StatusHelp.message(code) + " | " + remedy + "|";
+        String consequence = code.consequence() == Consequence.DIFFERS ? "" : "`" + code.consequence() + "` ";
+        return "| `" + code + "` | " + StatusHelp.message(code) + " | " + consequence + "| " + remedy + "|";
+    }
+
+    private static boolean needsOperator(StatusCode code) {
+        return code.remedy() != null || code.consequence() != Consequence.DIFFERS;
     }
 
     @Test

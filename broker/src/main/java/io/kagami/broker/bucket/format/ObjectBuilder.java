@@ -51,10 +51,6 @@ public final class ObjectBuilder {
         sizeInBytes = Math.addExact(sizeInBytes, batches.remaining());
     }
 
-    public int sizeInBytes() {
-        return sizeInBytes;
-    }
-
     public static ObjectKey newKey(String prefix, long round) {
         return new ObjectKey(prefix, round, Platform.current().randomUuid().getLeastSignificantBits());
     }

@@ -4,6 +4,8 @@ import io.kagami.broker.metadata.core.Incident;
 import io.kagami.broker.metadata.core.Incident.Affected;
 import io.kagami.broker.metadata.core.Incidents;
 import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerJson;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +42,7 @@ public final class IncidentEntries {
 
         /** @param backedUp whether the cluster has a backup */
         public String json(boolean backedUp) {
-            return LedgerJson.write(incident, at, action() + (backedUp ? IN_POINTS : ""));
+            return write(incident, at, action() + (backedUp ? IN_POINTS : ""));
         }
 
         private String action() {
@@ -93,5 +95,25 @@ public final class IncidentEntries {
         boolean summary = incident.partitions().isEmpty() || incident.omitted() > 0;
         return Stream.concat(incident.partitions().stream(), summary ? Stream.of(CLUSTER) : Stream.empty())
                 .map(at -> new Entry(incident, at));
+    }
+
+    /** An incident has the members of any other entry. Its range has no known end, and its mark is the new leader epoch. */
+    private static String write(Incident incident, Incident.Affected at, String action) {
+        return LedgerJson.write(
+                new LedgerEntry(
+                        incident.timeMs(),
+                        at.mirror(),
+                        at.topic(),
+                        at.topicId(),
+                        at.partition(),
+                        null,
+                        at.endOffset(),
+                        -1,
+                        at.leaderEpoch(),
+                        -1,
+                        action,
+                        null,
+                        null),
+                incident.kind().name());
     }
 }

@@ -1,6 +1,6 @@
 package io.kagami.broker.mirror.ledger;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

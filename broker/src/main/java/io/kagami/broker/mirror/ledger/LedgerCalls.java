@@ -1,8 +1,8 @@
 package io.kagami.broker.mirror.ledger;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.ports.LossLedger.SalvageQuery;
 import io.kagami.protocol.MirrorMessages.LedgerEntryState;
+import io.kagami.protocol.ledger.LedgerEntry;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -7,7 +7,7 @@ import io.kagami.broker.metadata.InternalTopic;
 import io.kagami.broker.metadata.core.Incidents;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.mirror.core.IncidentEntries;
-import io.kagami.broker.mirror.core.LedgerJson;
+import io.kagami.broker.mirror.core.LedgerKeys;
 import io.kagami.broker.mirror.core.StoreRow;
 import io.kagami.broker.mirror.ledger.Acknowledgements.Acknowledgement;
 import io.kagami.broker.mirror.ledger.Acknowledgements.Subject;
@@ -23,11 +23,12 @@ import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.partition.CheckedBatches;
 import io.kagami.broker.partition.Partition;
 import io.kagami.log.StorageFault;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
-import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LossLedger.SalvageQuery;
 import io.kagami.protocol.MirrorMessages.LedgerEntryState;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerJson;
+import io.kagami.protocol.ledger.Receipt;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
@@ -141,7 +142,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
         }
 
         private boolean isAcknowledged(LedgerEntry entry) {
-            Stored stored = offsets.get(hash(LedgerJson.identity(entry)));
+            Stored stored = offsets.get(hash(LedgerKeys.identity(entry)));
             return stored != null && isAcknowledged(stored.entryIdOrNull());
         }
 
@@ -160,7 +161,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
             String identity = new String(key, StandardCharsets.UTF_8);
             if (value == null) {
                 Acknowledgement.ofKey(identity).ifPresent(this::acknowledge);
-            } else if (LedgerJson.isReceipt(identity)) {
+            } else if (LedgerKeys.isReceipt(identity)) {
                 apply(offset, new Added(identity, null, null));
             } else {
                 String text = new String(value, StandardCharsets.UTF_8);
@@ -183,7 +184,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
                     acknowledgements.onWithdrawn(withdrawn.entryIdOrNull());
                 }
                 counts.computeIfPresent(
-                        new Counted(entry.mirror(), LedgerJson.kind(added.identity())),
+                        new Counted(entry.mirror(), LedgerKeys.kind(added.identity())),
                         (counted, number) -> number == 1 ? null : number - 1);
             } else if (remember(hash(added.identity()), new Stored(offset, added.entryIdOrNull())) && entry != null) {
                 acknowledgements.onEntry(
@@ -325,7 +326,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
         Shard<Adds, Index> shard = shards.get(0);
         return shard.submit(adds -> {
                     requireLeader(sender, entry);
-                    return adds.add(LedgerJson.identity(entry), text, entry);
+                    return adds.add(LedgerKeys.identity(entry), text, entry);
                 })
                 .thenApply(found -> found.text() != null ? found.text() : textAt(shard.partition(), found));
     }
@@ -366,7 +367,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
     public CompletionStage<Void> takeBack(int sender, LedgerEntry entry, long nowMs) {
         return shards.get(0).submit(adds -> {
             requireLeader(sender, entry);
-            return adds.takeBack(LedgerJson.identity(entry), entry.calledOff(nowMs));
+            return adds.takeBack(LedgerKeys.identity(entry), entry.calledOff(nowMs));
         });
     }
 
@@ -374,7 +375,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
     public CompletionStage<Void> addFinding(LedgerEntry finding) {
         return shards.get(0).submit(adds -> {
             if (adds.index.defects.admits(finding)) {
-                adds.add(LedgerJson.identity(finding), LedgerJson.write(finding), finding);
+                adds.add(LedgerKeys.identity(finding), LedgerJson.write(finding), finding);
             }
             return null;
         });
@@ -384,7 +385,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
     public CompletionStage<Void> withdrawFindings(List<LedgerEntry> findings, String how) {
         long nowMs = clock.millis();
         return shards.get(0).submit(adds -> {
-            findings.forEach(finding -> adds.takeBack(LedgerJson.identity(finding), finding.repaired(nowMs, how)));
+            findings.forEach(finding -> adds.takeBack(LedgerKeys.identity(finding), finding.repaired(nowMs, how)));
             return null;
         });
     }
@@ -424,7 +425,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
             while (!copied && adds.index.isAcknowledged(entry)) {
                 entry = entry.repeated();
             }
-            adds.add(LedgerJson.identity(entry), LedgerJson.write(entry), entry);
+            adds.add(LedgerKeys.identity(entry), LedgerJson.write(entry), entry);
             return null;
         });
     }
@@ -432,7 +433,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
     @Override
     public CompletionStage<Boolean> proposeLoss(LedgerEntry loss) {
         return shards.get(0).submit(adds -> {
-            adds.add(LedgerJson.identity(loss), LedgerJson.write(loss), loss);
+            adds.add(LedgerKeys.identity(loss), LedgerJson.write(loss), loss);
             return adds.index.isAcknowledged(loss);
         });
     }
@@ -526,7 +527,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
         if (stored == null || stored.offset() != row.offset()) {
             return true; // It was withdrawn or appended again, or it is a withdrawal.
         }
-        if (LedgerJson.isReceipt(row.key())) {
+        if (LedgerKeys.isReceipt(row.key())) {
             if (LedgerRetention.isNeeded(LedgerJson.readReceipt(row.text()), cluster.image())) {
                 adds.write(row.key(), row.text(), null, Optional.of(row.text()));
             } else {
@@ -602,7 +603,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
 
         @Override
         public void row(long offset, byte[] key, byte[] value) {
-            if (value == null || LedgerJson.isReceipt(new String(key, StandardCharsets.UTF_8)) != receipts) {
+            if (value == null || LedgerKeys.isReceipt(new String(key, StandardCharsets.UTF_8)) != receipts) {
                 return;
             }
             if (bytes < CheckedBatches.CHUNK_BYTES) {

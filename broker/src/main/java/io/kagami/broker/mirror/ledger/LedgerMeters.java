@@ -1,7 +1,7 @@
 package io.kagami.broker.mirror.ledger;
 
 import io.kagami.broker.mirror.ledger.Acknowledgements.Subject;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;

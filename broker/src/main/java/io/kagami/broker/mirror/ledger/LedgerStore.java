@@ -4,17 +4,18 @@ import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.InternalTopic;
 import io.kagami.broker.mirror.core.IncidentEntries;
 import io.kagami.broker.mirror.core.LedgerIds;
-import io.kagami.broker.mirror.core.LedgerJson;
+import io.kagami.broker.mirror.core.LedgerKeys;
 import io.kagami.broker.mirror.ledger.LedgerCalls.Counts;
 import io.kagami.broker.mirror.ledger.LedgerCalls.Page;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.network.check.NodeCheck;
 import io.kagami.broker.partition.shard.ShardRouter;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Feature;
-import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.mirror.ports.LossLedger;
 import io.kagami.protocol.MirrorMessages.LedgerEntryState;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerJson;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.Notice;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -103,7 +104,7 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
     /** @param abridge reduces an earlier receipt to what the caller needs */
     private CompletionStage<List<Receipt>> add(List<Receipt> receipts, UnaryOperator<Receipt> abridge) {
         Map<String, String> texts = new LinkedHashMap<>();
-        receipts.forEach(receipt -> texts.put(LedgerJson.identity(receipt), LedgerJson.write(receipt)));
+        receipts.forEach(receipt -> texts.put(LedgerKeys.identity(receipt), LedgerJson.write(receipt)));
         return write(ledger -> ledger.addReceipts(texts))
                 .thenCompose(known -> find(known, abridge).thenApply(earlier -> {
                     if (earlier.size() < known.size()) {
@@ -111,7 +112,7 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
                     }
                     return Stream.concat(
                                     earlier.stream(),
-                                    receipts.stream().filter(receipt -> !known.contains(LedgerJson.identity(receipt))))
+                                    receipts.stream().filter(receipt -> !known.contains(LedgerKeys.identity(receipt))))
                             .toList();
                 }));
     }
@@ -125,7 +126,7 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
     public CompletionStage<List<Receipt>> receipts(List<Stop> stops) {
         return find(
                 stops.stream()
-                        .map(stop -> LedgerJson.receiptIdentity(stop.topicId(), stop.stopId()))
+                        .map(stop -> LedgerKeys.receiptIdentity(stop.topicId(), stop.stopId()))
                         .collect(Collectors.toSet()),
                 Receipt::withoutGroups);
     }
@@ -133,14 +134,14 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
     @Override
     public CompletionStage<List<LedgerEntry>> entries(List<LedgerEntry> keys) {
         return find(
-                keys.stream().map(LedgerJson::identity).collect(Collectors.toSet()),
+                keys.stream().map(LedgerKeys::identity).collect(Collectors.toSet()),
                 false,
                 LedgerJson::readEntry,
-                LedgerJson::identity);
+                LedgerKeys::identity);
     }
 
     private CompletionStage<List<Receipt>> find(Set<String> identities, UnaryOperator<Receipt> abridge) {
-        return find(identities, true, text -> abridge.apply(LedgerJson.readReceipt(text)), LedgerJson::identity);
+        return find(identities, true, text -> abridge.apply(LedgerJson.readReceipt(text)), LedgerKeys::identity);
     }
 
     private <T> CompletionStage<List<T>> find(

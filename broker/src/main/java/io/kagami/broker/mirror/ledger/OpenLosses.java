@@ -1,6 +1,6 @@
 package io.kagami.broker.mirror.ledger;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.kagami.broker.mirror.ledger;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.ports.LossLedger.SalvageQuery;
+import io.kagami.protocol.ledger.LedgerEntry;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

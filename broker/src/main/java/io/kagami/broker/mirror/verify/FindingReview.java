@@ -5,7 +5,7 @@ import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.mirror.ledger.LedgerStore;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.platform.Tasks;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

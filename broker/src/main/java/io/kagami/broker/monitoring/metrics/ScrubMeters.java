@@ -2,7 +2,7 @@ package io.kagami.broker.monitoring.metrics;
 
 import io.kagami.broker.storage.repair.Repairs;
 import io.kagami.broker.storage.scrub.ScrubStatus;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.NodeScrub;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;

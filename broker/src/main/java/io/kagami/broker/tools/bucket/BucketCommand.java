@@ -12,17 +12,17 @@ import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.disk.FileReason;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.command.BucketOptions;
 import io.kagami.raft.StoreFault;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
 import java.util.Arrays;
-import picocli.CommandLine.Model.CommandSpec;
 
 /** Runs a subcommand of {@code kagami bucket}. The CLI has their help pages. Exit codes: 0 done, 1 refused or failed, 2 wrong usage. */
 public final class BucketCommand {
-    /** A picocli command. It declares only its own options, and gets those of {@link BucketOptions}. */
+    /** It extends its options in {@link BucketOptions}. */
     interface Subcommand {
         /** Returns the exit code. */
         int run(BucketSession session) throws IOException;
@@ -61,13 +61,13 @@ public final class BucketCommand {
     private static int run(String[] args, PrintStream out, PrintStream err, Stores stores, Disk disk) {
         String name = args.length == 0 ? "" : args[0];
         try {
-            BucketOptions options = new BucketOptions();
-            Subcommand command = parse(name, options, args);
+            Subcommand command = named(name);
+            BucketOptions options = parse(command, args);
             try (BucketSession session = new BucketSession(options, stores, disk, out, err)) {
                 return command.run(session);
             } catch (BucketException e) {
-                throw new CommandRefused(
-                        options.bucket().url() + ": " + e.notice().text());
+                throw new CommandRefused(new NamedBucket(options).config().url() + ": "
+                        + e.notice().text());
             }
         } catch (CommandRefused e) {
             err.println("kagami: " + e.getMessage());
@@ -83,16 +83,14 @@ public final class BucketCommand {
         return StorageTool.FAILED;
     }
 
-    private static Subcommand parse(String name, BucketOptions options, String[] args) {
-        Subcommand command = named(name);
-        CommandSpec syntax = CommandSpec.forAnnotatedObjectLenient(command)
-                .addMixin("bucket", CommandSpec.forAnnotatedObject(options));
+    private static BucketOptions parse(Subcommand command, String[] args) {
+        BucketOptions options = (BucketOptions) command;
         try {
-            CommandSyntax.parse(syntax, Arrays.copyOfRange(args, 1, args.length));
+            CommandSyntax.parse(options, Arrays.copyOfRange(args, 1, args.length));
         } catch (IllegalArgumentException e) {
             throw CommandRefused.usage(e.getMessage());
         }
-        return command;
+        return options;
     }
 
     private static Subcommand named(String name) {

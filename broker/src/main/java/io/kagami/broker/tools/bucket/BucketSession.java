@@ -12,6 +12,7 @@ import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.log.disk.Disk;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.command.BucketOptions;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -39,7 +40,7 @@ final class BucketSession implements AutoCloseable {
     BucketSession(BucketOptions options, BucketCommand.Stores stores, Disk disk, PrintStream out, PrintStream err)
             throws IOException {
         this.options = options;
-        this.config = options.bucket();
+        this.config = new NamedBucket(options).config();
         ObjectStore opened = stores.open(config, options.versions);
         this.store = new RetryingStore(opened, PATIENCE, err::println);
         this.impatient = new RetryingStore(opened, SHORT_PATIENCE, err::println);

@@ -10,6 +10,7 @@ import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.broker.tools.command.StorageTool;
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.command.BucketOptions;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -19,24 +20,9 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Set;
 import java.util.stream.Stream;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code kagami bucket delete}: deletes the backup and the pin of a stopped cluster. Like a collector, it deletes the points and then looks for {@link Dependents}. */
-final class DeleteCommand implements BucketCommand.Subcommand {
-    @Parameters(paramLabel = "CLUSTER")
-    private String prefix;
-
-    @Option(names = "--yes")
-    private boolean yes;
-
-    @Option(names = "--accept-loss")
-    private boolean acceptLoss;
-
-    @Mixin
-    private Report report;
-
+final class DeleteCommand extends BucketOptions.Delete implements BucketCommand.Subcommand {
     /** Of the cluster's own objects. */
     private record Usage(LongSummaryStatistics sizes, LongSummaryStatistics times) {}
 
@@ -46,7 +32,7 @@ final class DeleteCommand implements BucketCommand.Subcommand {
             throw CommandRefused.usage("name the cluster only as the argument, without --cluster");
         }
         session.requireWritable();
-        PrintStream out = report.open(session);
+        PrintStream out = new Report(json).open(session);
         requireKnown(session);
         requireUnused(session, "");
         List<PointKey> points = session.points().list(prefix);
@@ -79,18 +65,19 @@ final class DeleteCommand implements BucketCommand.Subcommand {
         deletions.requireAll();
         deletions.deleteData(prefix, Long.MAX_VALUE, any -> true);
         session.store().delete(session.points().inheritedPinKeys(prefix));
-        report.print(
-                out,
-                Report.object(
-                        "cluster",
-                        prefix,
-                        "points",
-                        points.size(),
-                        "objects",
-                        deletions.requireAll(),
-                        "bytes",
-                        usage.sizes.getSum()),
-                List.of("Deleted " + content + "."));
+        new Report(json)
+                .print(
+                        out,
+                        Report.object(
+                                "cluster",
+                                prefix,
+                                "points",
+                                points.size(),
+                                "objects",
+                                deletions.requireAll(),
+                                "bytes",
+                                usage.sizes.getSum()),
+                        List.of("Deleted " + content + "."));
         return StorageTool.OK;
     }
 

@@ -12,6 +12,7 @@ import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.tools.command.StorageTool;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.command.BucketOptions;
 import io.kagami.protocol.platform.Platform;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -24,27 +25,19 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 /** {@code kagami bucket list}: each cluster with the periods that its complete points cover, and its pins. */
-final class ListCommand implements BucketCommand.Subcommand {
+final class ListCommand extends BucketOptions.Listing implements BucketCommand.Subcommand {
     private static final int PERIODS_SHOWN = 10;
     private static final int NAMES_SHOWN = 5;
     private static final int POINTS_READ_MAX = 10;
     private static final String SUSPECT = "  may be DAMAGED";
 
-    @Option(names = "--all")
-    private boolean all;
-
-    @Mixin
-    private Report report;
-
     private final List<String> lines = new ArrayList<>();
 
     @Override
     public int run(BucketSession session) throws IOException {
-        PrintStream out = report.open(session);
+        PrintStream out = new Report(json).open(session);
         List<List<PointKey>> histories = new ArrayList<>(session.clusters().values());
         if (histories.isEmpty() && session.options().cluster != null) {
             throw new CommandRefused(session.config().url() + " has no point of the cluster "
@@ -61,7 +54,7 @@ final class ListCommand implements BucketCommand.Subcommand {
                         ? session.config().url()
                                 + " has no point. If you expect one, check the URL, including its prefix."
                         : "To check that the points can be recovered, run kagami bucket verify with the same bucket options.");
-        report.print(out, Report.object("url", session.config().url(), "clusters", clusters), lines);
+        new Report(json).print(out, Report.object("url", session.config().url(), "clusters", clusters), lines);
         return StorageTool.OK;
     }
 

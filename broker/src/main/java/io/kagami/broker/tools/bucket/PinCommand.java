@@ -8,33 +8,16 @@ import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.tools.command.StorageTool;
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.command.BucketOptions;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Objects;
 import java.util.Optional;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code kagami bucket pin}: keeps a point beyond the history, or releases it. */
-final class PinCommand implements BucketCommand.Subcommand {
-    @Parameters(paramLabel = "NAME")
-    private String name;
-
-    @Option(names = "--at")
-    private String at;
-
-    @Option(names = "--off")
-    private boolean off;
-
-    @Option(names = "--accept-loss")
-    private boolean acceptLoss;
-
-    @Mixin
-    private Report report;
-
+final class PinCommand extends BucketOptions.Pin implements BucketCommand.Subcommand {
     @Override
     public int run(BucketSession session) throws IOException {
         if (!Points.PIN_NAME.matcher(name).matches()) {
@@ -45,19 +28,28 @@ final class PinCommand implements BucketCommand.Subcommand {
             throw CommandRefused.usage("--off takes only the pin's name, and no --at");
         }
         session.requireWritable();
-        PrintStream out = report.open(session);
+        PrintStream out = new Report(json).open(session);
         List<Points.Pin> existing = session.points().pinsNamed(name);
         Points.Pin pin = off ? release(session, existing) : new Points.Pin(name, pin(session, existing), 0);
         String point = "the point of " + Times.format(pin.point().timeMs()) + " of the cluster "
                 + Printable.of(pin.point().prefix());
-        report.print(
-                out,
-                Report.object("name", name, "cluster", pin.owner(), "pinned", !off, "point", Report.json(pin.point())),
-                List.of(
-                        off
-                                ? "Removed the pin " + name + " from " + point + "."
-                                : "Pinned " + point + " as " + name
-                                        + ". It stays until you remove the pin with --off."));
+        new Report(json)
+                .print(
+                        out,
+                        Report.object(
+                                "name",
+                                name,
+                                "cluster",
+                                pin.owner(),
+                                "pinned",
+                                !off,
+                                "point",
+                                Report.json(pin.point())),
+                        List.of(
+                                off
+                                        ? "Removed the pin " + name + " from " + point + "."
+                                        : "Pinned " + point + " as " + name
+                                                + ". It stays until you remove the pin with --off."));
         return StorageTool.OK;
     }
 

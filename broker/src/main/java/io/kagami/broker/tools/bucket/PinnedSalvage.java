@@ -4,6 +4,7 @@ import io.kagami.broker.ConfigFault;
 import io.kagami.broker.bucket.format.PinnedLog;
 import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.bucket.store.ObjectStores;
+import io.kagami.protocol.command.BucketOptions;
 import io.kagami.protocol.records.PinnedRange;
 import io.kagami.protocol.records.PinnedReader;
 import java.io.IOException;
@@ -21,7 +22,8 @@ public final class PinnedSalvage implements PinnedReader {
             throws IOException {
         BucketOptions options = new BucketOptions();
         options.config = serverFile.toString();
-        try (ObjectStore store = new RetryingStore(ObjectStores.open(options.bucket()), PATIENCE, warnings)) {
+        try (ObjectStore store =
+                new RetryingStore(ObjectStores.open(new NamedBucket(options).config()), PATIENCE, warnings)) {
             new PinnedLog(store, range.pin()).forEach(range.fromOffset(), range.toOffset(), sink);
         } catch (CommandRefused e) {
             throw new IOException(serverFile + " lacks bucket.url, or another config that the bucket needs", e);

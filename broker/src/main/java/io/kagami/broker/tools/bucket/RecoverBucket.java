@@ -22,47 +22,22 @@ import io.kagami.broker.tools.command.StorageTool;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.command.BucketOptions;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.security.SecurityFault;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongFunction;
-import picocli.CommandLine.Option;
 
 /** {@code kagami bucket recover}: turns a point into the directories of a new cluster of one node. In the bucket, it writes only its pins. */
-final class RecoverBucket implements BucketCommand.Subcommand {
-    @Option(names = "--at")
-    private String at;
-
-    @Option(names = "--topics")
-    private List<String> topics = new ArrayList<>();
-
-    @Option(names = "--key-file")
-    private String keyFile;
-
-    @Option(names = "--without-secrets")
-    private boolean withoutSecrets;
-
-    @Option(names = "--accept-loss")
-    private boolean acceptLoss;
-
-    @Option(names = "--take-over")
-    private boolean takeOver;
-
-    @Option(names = "--download")
-    private boolean download;
-
-    @Option(names = "--dry-run")
-    private boolean dryRun;
-
+final class RecoverBucket extends BucketOptions.Recover implements BucketCommand.Subcommand {
     @Override
     public int run(BucketSession session) throws IOException {
         if (session.options().config == null) {

@@ -11,14 +11,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
-import picocli.CommandLine.Option;
 
 /** Prints a subcommand's result as text, or with {@code --json} as one object. */
-final class Report {
+record Report(boolean json) {
     private static final int GAP_INTERVALS = 4;
-
-    @Option(names = "--json")
-    private boolean json;
 
     /** With JSON, the session's other output moves to standard error. Returns the stream for the result. */
     PrintStream open(BucketSession session) {

@@ -11,6 +11,7 @@ import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.broker.tools.command.StorageTool;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.command.BucketOptions;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;
@@ -24,11 +25,9 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiPredicate;
 import org.apache.kafka.common.Uuid;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 /** {@code kagami bucket verify}: reads everything that a cluster's points need, and tells which of them can be recovered. */
-final class VerifyCommand implements BucketCommand.Subcommand {
+final class VerifyCommand extends BucketOptions.Verify implements BucketCommand.Subcommand {
     private static final int LINES_MAX = 20;
     private static final int OBJECTS_MAX = 1_000;
 
@@ -47,12 +46,6 @@ final class VerifyCommand implements BucketCommand.Subcommand {
 
     private record LostObject(Map<String, Object> json, String line, boolean substituted) {}
 
-    @Option(names = "--at")
-    private String at;
-
-    @Mixin
-    private Report report;
-
     private final Map<PointKey, State> states = new LinkedHashMap<>();
     /** By name, those that keep only records. */
     private final Map<String, State> pins = new LinkedHashMap<>();
@@ -62,7 +55,7 @@ final class VerifyCommand implements BucketCommand.Subcommand {
 
     @Override
     public int run(BucketSession session) throws IOException {
-        PrintStream out = report.open(session);
+        PrintStream out = new Report(json).open(session);
         Optional<Point> chosen = at == null
                 ? Optional.empty()
                 : Optional.of(PointChoice.of(session, at, point -> point.key().complete())
@@ -87,25 +80,32 @@ final class VerifyCommand implements BucketCommand.Subcommand {
                 states.keySet().stream().filter(this::isRecoverable).reduce((older, newer) -> newer);
         boolean passed =
                 newest.isPresent() && !states.containsValue(State.DAMAGED) && !pins.containsValue(State.DAMAGED);
-        report.print(
-                out,
-                Report.object(
-                        "cluster",
-                        prefix,
-                        "passed",
-                        passed,
-                        "newestRecoverable",
-                        newest.map(Report::json).orElse(null),
-                        "pins",
-                        pins.keySet().stream()
-                                .map(name -> Report.object(
-                                        "name", name, "state", pins.get(name).name()))
-                                .toList(),
-                        "lostObjects",
-                        lost.values().stream().map(LostObject::json).toList(),
-                        "points",
-                        states.keySet().stream().map(this::json).toList()),
-                lines(prefix, newest, Report.gapless(keys, session.config().intervalMs())));
+        new Report(json)
+                .print(
+                        out,
+                        Report.object(
+                                "cluster",
+                                prefix,
+                                "passed",
+                                passed,
+                                "newestRecoverable",
+                                newest.map(Report::json).orElse(null),
+                                "pins",
+                                pins.keySet().stream()
+                                        .map(name -> Report.object(
+                                                "name",
+                                                name,
+                                                "state",
+                                                pins.get(name).name()))
+                                        .toList(),
+                                "lostObjects",
+                                lost.values().stream().map(LostObject::json).toList(),
+                                "points",
+                                states.keySet().stream().map(this::json).toList()),
+                        lines(
+                                prefix,
+                                newest,
+                                Report.gapless(keys, session.config().intervalMs())));
         return passed ? StorageTool.OK : StorageTool.FAILED;
     }
 

@@ -1,40 +1,47 @@
 package io.kagami.broker.tools.command;
 
+import io.kagami.protocol.command.LauncherCommand;
 import io.kagami.protocol.config.ConfigText;
+import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.Model.ArgSpec;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** The picocli settings and usage errors that {@code server} and {@code storage adopt} share. */
+/** Parses the arguments of the commands that run in the broker's code. */
 public final class CommandSyntax {
     private CommandSyntax() {}
 
-    /** An option that takes one value. If it is repeated, the last value is used. */
-    public static OptionSpec.Builder valueOption(String name) {
-        return OptionSpec.builder(name).type(String.class).converters(value -> {
-            if (value.isEmpty()) {
-                throw new CommandLine.TypeConversionException("empty value");
-            }
-            return value;
-        });
-    }
-
-    /** @throws IllegalArgumentException on a usage error; the message omits option values, which may be secret */
-    public static ParseResult parse(CommandSpec command, String... args) {
-        command.parser().expandAtFiles(false).overwrittenOptionsAllowed(true);
+    /**
+     * Fills in the options. If one is repeated, its last value is used.
+     *
+     * @throws IllegalArgumentException on a usage error; the message omits option values, which may be secret
+     */
+    public static ParseResult parse(LauncherCommand options, String... args) {
+        CommandLine command = new CommandLine(options).setExpandAtFiles(false).setOverwrittenOptionsAllowed(true);
+        // The launcher passes requests for help to the CLI.
+        command.getCommandSpec().mixinStandardHelpOptions(false);
         try {
-            return new CommandLine(command).parseArgs(args);
+            return command.parseArgs(args);
         } catch (ParameterException e) {
-            throw new IllegalArgumentException(describe(e), e);
+            throw new IllegalArgumentException(describe(e, List.of(args)), e);
         }
     }
 
-    private static String describe(ParameterException error) {
+    /** As {@link #parse}, but an empty value is an error. Returns the options. */
+    public static <T extends LauncherCommand> T parseNonEmpty(T options, String... args) {
+        for (OptionSpec option : parse(options, args).matchedOptions()) {
+            if (option.originalStringValues().contains("")) {
+                throw new IllegalArgumentException(option.longestName() + " requires a value");
+            }
+        }
+        return options;
+    }
+
+    private static String describe(ParameterException error, List<String> args) {
         if (error instanceof UnmatchedArgumentException unmatched
                 && !unmatched.getUnmatched().isEmpty()) {
             String name = unmatched.getUnmatched().get(0).split("=", 2)[0];
@@ -44,6 +51,9 @@ public final class CommandSyntax {
                 ? missing.getMissing().get(0)
                 : error.getArgSpec();
         if (argument instanceof OptionSpec option) {
+            if (error instanceof MissingParameterException && !args.contains(option.longestName())) {
+                return option.longestName() + " " + option.paramLabel() + " is required";
+            }
             return option.longestName() + (option.arity().max() == 0 ? " takes no value" : " requires a value");
         }
         return ConfigText.escape(error.getMessage().split("=", 2)[0]);

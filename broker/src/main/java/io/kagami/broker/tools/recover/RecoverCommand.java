@@ -15,6 +15,7 @@ import io.kagami.broker.partition.replication.StampFile;
 import io.kagami.broker.tools.command.CommandSyntax;
 import io.kagami.broker.tools.command.StorageTool;
 import io.kagami.log.disk.FileDisk;
+import io.kagami.protocol.command.StorageOptions;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.raft.StoreFault;
 import io.kagami.raft.core.Member;
@@ -33,9 +34,6 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.ParseResult;
 
 /**
  * {@code kagami storage recover}: makes a stopped voter the only one after the majority is lost. Exit codes: 0 for a plan, a recovery or a node
@@ -75,25 +73,15 @@ public final class RecoverCommand {
     }
 
     private static Arguments parse(String[] args) {
-        CommandSpec command = CommandSpec.create()
-                .addOption(CommandSyntax.valueOption("--config").build())
-                .addOption(OptionSpec.builder("--survivors")
-                        .type(List.class)
-                        .auxiliaryTypes(String.class)
-                        .build())
-                .addOption(OptionSpec.builder("--yes").arity("0").build());
-        ParseResult options = CommandSyntax.parse(command, args);
-        if (!options.hasMatchedOption("--config")) {
-            throw new IllegalArgumentException("--config FILE is required");
-        }
+        StorageOptions.Recover options = CommandSyntax.parseNonEmpty(new StorageOptions.Recover(), args);
         try {
             return new Arguments(
-                    Platform.current().path(options.matchedOptionValue("--config", "")),
-                    options.matchedOptionValue("--survivors", List.<String>of()).stream()
+                    Platform.current().path(options.config),
+                    options.survivors.stream()
                             .flatMap(ids -> Arrays.stream(ids.split(",", -1)))
                             .map(id -> Integer.valueOf(id.strip()))
                             .collect(Collectors.toSet()),
-                    options.hasMatchedOption("--yes"));
+                    options.yes);
         } catch (NumberFormatException e) {
             throw new IllegalArgumentException("--survivors takes node ids, separated by commas", e);
         }

@@ -2,9 +2,10 @@ package io.kagami.broker.mirror.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.copy.start.core.LeftOut;
-import io.kagami.mirror.failover.core.Receipt;
-import io.kagami.mirror.failover.core.Receipt.PartitionReceipt;
+import io.kagami.protocol.ledger.LedgerJson;
+import io.kagami.protocol.ledger.LeftOut;
+import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.ledger.Receipt.PartitionReceipt;
 import io.kagami.protocol.status.Consequence;
 import java.util.List;
 import org.apache.kafka.common.Uuid;

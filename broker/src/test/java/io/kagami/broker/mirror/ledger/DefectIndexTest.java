@@ -2,9 +2,9 @@ package io.kagami.broker.mirror.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
-import io.kagami.mirror.copy.align.core.LedgerEntry.Kind;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry.Kind;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

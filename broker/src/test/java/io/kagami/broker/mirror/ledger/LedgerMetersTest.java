@@ -2,7 +2,7 @@ package io.kagami.broker.mirror.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry.Kind;
+import io.kagami.protocol.ledger.LedgerEntry.Kind;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.concurrent.atomic.AtomicBoolean;

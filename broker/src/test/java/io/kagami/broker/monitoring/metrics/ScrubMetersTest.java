@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.broker.storage.repair.Repairs;
 import io.kagami.broker.storage.scrub.ScrubStatus;
 import io.kagami.log.DamagedRange;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.NodeScrub;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -10,6 +10,7 @@ import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Ledger;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.StatusCode;
 import java.util.LinkedHashMap;
@@ -34,7 +35,7 @@ public record StopResult(ChangeScreen change, String noun) {
 
     /** Reads the latest receipt of each of these topics; empty if that fails. */
     private interface Receipts {
-        Optional<Map<String, Map<String, Object>>> of(Predicate<String> topics);
+        Optional<Map<String, Receipt>> of(Predicate<String> topics);
     }
 
     /** False for a broker that sends only text. */
@@ -103,7 +104,7 @@ public record StopResult(ChangeScreen change, String noun) {
                         () -> ChangeScreen.addNotes(answer.findings(), writable));
     }
 
-    private static boolean isOf(Map<String, Object> receipt, FailoverLoss loss) {
-        return receipt != null && receipt.get("stoppedAtMs") instanceof Long time && time == loss.stoppedAtMs();
+    private static boolean isOf(Receipt receipt, FailoverLoss loss) {
+        return receipt != null && receipt.stoppedAtMs() == loss.stoppedAtMs();
     }
 }

@@ -6,10 +6,12 @@ import io.kagami.cli.Described;
 import io.kagami.cli.ledger.LedgerRows;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Table;
+import io.kagami.cli.wire.ListedEntry;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorLeftOut;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.ledger.LedgerJson;
 import io.kagami.protocol.status.CommandContext;
 import java.util.HashMap;
 import java.util.List;
@@ -84,7 +86,7 @@ class RowsTest {
     @Test
     void theLedgerNamesTheBrokerThatHoldsASalvageFile() {
         Map<String, Object> salvaged = Map.of("salvaged", Map.of("broker", 3L, "path", "salvage/t-0/x.batches"));
-        assertThat(lines(LedgerRows.entries(List.of(salvaged, Map.of()))))
+        assertThat(lines(LedgerRows.entries(List.of(new ListedEntry(salvaged), new ListedEntry(Map.of())))))
                 .satisfiesExactly(
                         heading -> assertThat(heading).endsWith("SALVAGED BROKER"),
                         row -> assertThat(row).endsWith("salvage/t-0/x.batches 3"),
@@ -105,23 +107,25 @@ class RowsTest {
                 "sourceSilent", true));
         Map<String, Object> receipt =
                 Map.of("stoppedAtMs", 0L, "mirror", "m", "topic", "t", "partitions", List.of(partition));
-        assertThat(lines(LedgerRows.receipts(List.of(receipt))))
+        assertThat(lines(LedgerRows.receipts(List.of(LedgerJson.receipt(receipt)))))
                 .contains("1970-01-01T00:00:00Z m t 0 90 91 100 10+ 0+ 60.0 0 source unreachable: SOURCE-END was "
                         + "measured 2.5 s before failover; any later records are missing and not counted");
         partition.put("sourceSilent", false);
-        assertThat(lines(LedgerRows.receipts(List.of(receipt))))
+        assertThat(lines(LedgerRows.receipts(List.of(LedgerJson.receipt(receipt)))))
                 .contains("1970-01-01T00:00:00Z m t 0 90 91 100 10 0 60.0 0 -");
         partition.put("leftOut", Map.of("startOffset", 2L, "endOffset", 7L));
-        assertThat(lines(LedgerRows.receipts(List.of(receipt))).get(1))
+        assertThat(lines(LedgerRows.receipts(List.of(LedgerJson.receipt(receipt))))
+                        .get(1))
                 .endsWith("the start position left out offsets 2 to 6");
     }
 
     @Test
     void aReceiptShowsTheAgeOfItsOffsetsIfItHasOne() {
-        assertThat(LedgerRows.offsetsAge(Map.of("topic", "t", "offsetsAgeMs", 41_500L)))
+        assertThat(LedgerRows.offsetsAge(LedgerJson.receipt(Map.of("topic", "t", "offsetsAgeMs", 41_500L))))
                 .contains("t: group offsets were up to 41.5 s old");
-        assertThat(LedgerRows.offsetsAge(Map.of("topic", "t", "offsetsAgeMs", -1L)))
+        assertThat(LedgerRows.offsetsAge(LedgerJson.receipt(Map.of("topic", "t", "offsetsAgeMs", -1L))))
                 .contains("t: the age of the group offsets is unknown");
-        assertThat(LedgerRows.offsetsAge(Map.of("topic", "t"))).isEmpty();
+        assertThat(LedgerRows.offsetsAge(LedgerJson.receipt(Map.of("topic", "t"))))
+                .isEmpty();
     }
 }

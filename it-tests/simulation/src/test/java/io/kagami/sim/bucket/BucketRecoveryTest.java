@@ -17,7 +17,7 @@ import io.kagami.log.LogDirectories;
 import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.role.TopicRole;
-import io.kagami.mirror.failover.core.Receipt;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.StopForecast;
 import io.kagami.sim.client.Records;

@@ -10,7 +10,7 @@ import io.kagami.broker.bucket.format.ChunkPrefixes;
 import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.metadata.core.ChunkRef;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.client.RequestFailed;

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.cli.CliAccess;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
-import io.kagami.mirror.copy.align.core.Salvaged;
 import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.Salvaged;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.Seeds;
 import io.kagami.sim.mirror.Operator.CliResult;

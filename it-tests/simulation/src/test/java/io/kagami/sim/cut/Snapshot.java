@@ -1,7 +1,7 @@
 package io.kagami.sim.cut;
 
 import io.kagami.broker.metadata.core.TopicImage;
-import io.kagami.mirror.failover.core.Receipt;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.mirror.Applications;

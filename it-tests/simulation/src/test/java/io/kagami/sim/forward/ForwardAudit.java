@@ -4,7 +4,7 @@ import static io.kagami.sim.mirror.TargetWorld.PARTITIONS;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 
 import io.kagami.broker.metadata.core.TopicImage;
-import io.kagami.mirror.failover.core.Receipt;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.sim.mirror.ReplicaLog;
 import io.kagami.sim.mirror.TargetWorld;
 import io.kagami.sim.source.SourceLog;

@@ -1,6 +1,6 @@
 package io.kagami.sim.forward;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.sim.mutant.Mutant;
 import io.kagami.sim.mutant.MutantSuite;
 import io.kagami.sim.source.WriteFault;

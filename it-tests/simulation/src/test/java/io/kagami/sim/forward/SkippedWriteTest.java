@@ -3,7 +3,7 @@ package io.kagami.sim.forward;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.WriteFault;
 import org.junit.jupiter.params.ParameterizedTest;

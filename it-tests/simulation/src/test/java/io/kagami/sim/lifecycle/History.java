@@ -2,12 +2,12 @@ package io.kagami.sim.lifecycle;
 
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.TopicImage;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.failover.core.Receipt;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.sim.fault.Fault;
 import io.kagami.sim.world.Invariant;
 import java.util.ArrayList;

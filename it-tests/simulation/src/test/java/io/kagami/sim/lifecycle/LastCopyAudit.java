@@ -2,7 +2,7 @@ package io.kagami.sim.lifecycle;
 
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.TopicImage;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.client.RequestFailed;

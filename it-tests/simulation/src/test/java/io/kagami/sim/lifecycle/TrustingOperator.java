@@ -1,11 +1,11 @@
 package io.kagami.sim.lifecycle;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.lifecycle.AdviceAudit.Preview;

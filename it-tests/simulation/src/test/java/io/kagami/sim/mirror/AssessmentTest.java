@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

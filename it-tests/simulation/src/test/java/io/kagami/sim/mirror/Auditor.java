@@ -9,7 +9,7 @@ import io.kagami.broker.partition.PartitionTable;
 import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.failover.core.Receipt;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;

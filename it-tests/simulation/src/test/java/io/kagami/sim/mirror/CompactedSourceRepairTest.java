@@ -3,7 +3,7 @@ package io.kagami.sim.mirror;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.Cleaner;
 import io.kagami.sim.source.SourceLog;

@@ -3,10 +3,10 @@ package io.kagami.sim.mirror;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
-import io.kagami.mirror.copy.align.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry.Kind;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.world.Node;
 import java.util.List;

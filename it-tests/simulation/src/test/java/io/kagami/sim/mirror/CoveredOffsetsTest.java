@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.failover.core.Receipt;
-import io.kagami.mirror.failover.core.Receipt.GroupReceipt;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.ledger.Receipt.GroupReceipt;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.StopForecast;

@@ -3,8 +3,8 @@ package io.kagami.sim.mirror;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.Cleaner;
 import io.kagami.sim.source.Target;

@@ -3,10 +3,10 @@ package io.kagami.sim.mirror;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.source.TransactionalId;

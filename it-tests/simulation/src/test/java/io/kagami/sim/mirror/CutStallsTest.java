@@ -5,7 +5,7 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.failover.core.Receipt;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.source.Transactions;
 import java.util.HashMap;

@@ -10,9 +10,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.SourceLog;
 import java.util.Map;

@@ -6,8 +6,6 @@ import static io.kagami.sim.mirror.Stops.startRefusal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
-import io.kagami.mirror.copy.align.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
@@ -16,6 +14,8 @@ import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirroredCut;
 import io.kagami.protocol.MirrorMessages.MirroredPosition;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry.Kind;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
 import java.util.List;

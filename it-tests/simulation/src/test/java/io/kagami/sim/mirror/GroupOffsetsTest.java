@@ -8,10 +8,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.failover.core.Receipt;
-import io.kagami.mirror.failover.core.Receipt.GroupReceipt;
-import io.kagami.mirror.sync.offsets.core.GroupDifference;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.ledger.GroupDifference;
+import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.ledger.Receipt.GroupReceipt;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

@@ -4,10 +4,10 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.RequestFailed;

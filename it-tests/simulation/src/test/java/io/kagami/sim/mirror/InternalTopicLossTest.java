@@ -3,8 +3,8 @@ package io.kagami.sim.mirror;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.sim.world.NodeFiles;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;

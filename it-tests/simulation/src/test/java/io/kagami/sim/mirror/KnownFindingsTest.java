@@ -4,11 +4,11 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.metadata.core.OwnTopics;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
-import io.kagami.mirror.copy.align.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry.Kind;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.source.SourceLog;

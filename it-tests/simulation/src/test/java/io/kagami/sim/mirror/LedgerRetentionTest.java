@@ -4,8 +4,8 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.BrokerAccess;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
-import io.kagami.mirror.failover.core.Receipt;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.sim.source.SourceLog;
 import java.util.List;
 import java.util.Map;

@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.broker.metadata.core.TopicImage;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.source.SourceLog;
 import java.util.List;

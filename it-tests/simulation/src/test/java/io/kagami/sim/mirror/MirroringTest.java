@@ -6,10 +6,10 @@ import static io.kagami.sim.mirror.Operator.errorOf;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;

@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsRequest;
@@ -17,6 +16,7 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.MirrorOperation.State;
 import io.kagami.sim.mirror.Operator.CliResult;

@@ -1,10 +1,7 @@
 package io.kagami.sim.mirror;
 
-import io.kagami.broker.mirror.core.LedgerJson;
 import io.kagami.cli.CliAccess;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.MirrorMessages;
@@ -31,6 +28,9 @@ import io.kagami.protocol.client.ClusterClient;
 import io.kagami.protocol.client.NettyClusterClient;
 import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.codec.PrivateMessages;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerJson;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.world.Machine;
 import io.kagami.sim.world.MachineProcess;

@@ -5,8 +5,8 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.failover.core.Receipt;
-import io.kagami.mirror.failover.core.Receipt.PartitionReceipt;
+import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.ledger.Receipt.PartitionReceipt;
 import io.kagami.sim.world.Node;
 import java.util.Map;
 import org.assertj.core.api.SoftAssertions;

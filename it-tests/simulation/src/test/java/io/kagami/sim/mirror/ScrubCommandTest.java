@@ -4,10 +4,10 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.partition.Partition;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

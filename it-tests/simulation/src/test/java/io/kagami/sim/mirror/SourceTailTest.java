@@ -4,11 +4,11 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.codes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.records.SalvageName;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.cut.StopKiller;

@@ -7,7 +7,6 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
@@ -15,6 +14,7 @@ import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

@@ -4,16 +4,17 @@ import io.kagami.broker.group.core.record.GroupRecord;
 import io.kagami.broker.group.core.record.GroupRecords;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.TopicImage;
-import io.kagami.broker.mirror.core.LedgerJson;
+import io.kagami.broker.mirror.core.LedgerKeys;
 import io.kagami.broker.mirror.core.StoreKey;
 import io.kagami.broker.mirror.core.StoreRecords;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Origin;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.failover.core.Receipt;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerJson;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.sim.mirror.ReplicaLog.Stored;
 import io.kagami.sim.world.Invariant;
 import java.util.Comparator;
@@ -216,7 +217,7 @@ public final class Stores {
         String identity = Utils.utf8(row.key());
         if (!row.hasValue()) {
             shard.entries.remove(identity);
-        } else if (!LedgerJson.isReceipt(identity)) {
+        } else if (!LedgerKeys.isReceipt(identity)) {
             shard.entries.put(identity, LedgerJson.readEntry(Utils.utf8(row.value())));
         } else {
             Receipt receipt = LedgerJson.readReceipt(Utils.utf8(row.value()));

@@ -6,11 +6,11 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
-import io.kagami.mirror.copy.align.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry.Kind;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.SourceLog;
 import java.util.List;

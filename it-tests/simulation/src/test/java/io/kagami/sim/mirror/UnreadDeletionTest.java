@@ -4,9 +4,9 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.sync.configs.core.RetentionRules;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.sim.world.NodeFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -6,7 +6,7 @@ import static io.kagami.sim.push.PushWorld.simulate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.failover.core.Receipt;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.disk.SimFileSystem;
 import io.kagami.sim.mirror.ReplicaLog;

@@ -2,14 +2,14 @@ package io.kagami.sim.push;
 
 import static io.kagami.sim.mirror.Operator.ok;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;

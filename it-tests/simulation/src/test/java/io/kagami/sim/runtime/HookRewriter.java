@@ -38,7 +38,7 @@ final class HookRewriter extends ClassVisitor {
             }
         }
         for (Threshold threshold : Threshold.values()) {
-            if (threshold.type.equals(type) && threshold.method.equals(name)) {
+            if (threshold.type.equals(type) && name.matches(threshold.method)) {
                 method = new Constant(threshold, constants.get(threshold.name()), method);
             }
         }

@@ -3,7 +3,7 @@ package io.kagami.sim.runtime;
 /** An {@code int} constant of the product that a simulation is too small to reach, and that a seed can {@linkplain Hooks#lower lower}. */
 public enum Threshold {
     JOURNAL_LOGS_MIN("log/OffsetFiles", "store"),
-    BACKLOG_BYTES_MIN("broker/partition/SpaceGate", "appendMirrored"),
+    BACKLOG_BYTES_MIN("broker/partition/SpaceGate", "appendMirrored|replicate"),
     SMALL_BYTES("broker/bucket/offload/EvictionPlan", "<init>"),
     ARENA_BYTES("log/disk/AlignedBuffers", "grow"),
     DOWNLOAD_BYTES_MAX("broker/mirror/retain/OffloadedRanges", "downloadBytesMax"),
@@ -13,7 +13,7 @@ public enum Threshold {
 
     final String type;
 
-    /** The compiler has inlined the constant, so it is replaced by its value in this method. */
+    /** The compiler has inlined the constant, so it is replaced by its value in the methods that match this regex. */
     final String method;
 
     Threshold(String type, String method) {

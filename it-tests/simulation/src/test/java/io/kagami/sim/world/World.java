@@ -6,7 +6,7 @@ import io.kagami.broker.bucket.store.ObjectStore;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.partition.Partition;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.records.PinnedRange;
 import io.kagami.sim.net.Network;
 import io.kagami.sim.runtime.Scheduler;

@@ -2,13 +2,13 @@ package io.kagami.mirror.copy.fetch;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
-import io.kagami.mirror.copy.align.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Completeness;
 import io.kagami.mirror.loop.Moment;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.status.RetentionCheck;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry.Kind;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;

@@ -2,10 +2,10 @@ package io.kagami.mirror.copy.fetch;
 
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
-import io.kagami.mirror.copy.align.core.LedgerEntry.Kind;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry.Kind;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

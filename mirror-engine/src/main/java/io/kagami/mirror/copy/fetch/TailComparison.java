@@ -4,13 +4,13 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.TailSearch.Verdict;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.BatchProbe;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.protocol.ledger.LedgerEntry;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

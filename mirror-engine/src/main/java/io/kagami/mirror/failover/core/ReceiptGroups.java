@@ -1,8 +1,8 @@
 package io.kagami.mirror.failover.core;
 
-import io.kagami.mirror.failover.core.Receipt.GroupReceipt;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.ledger.Receipt.GroupReceipt;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,6 +1,7 @@
 package io.kagami.mirror.failover.core;
 
-import io.kagami.mirror.failover.core.Receipt.PartitionReceipt;
+import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.ledger.Receipt.PartitionReceipt;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Comparator;

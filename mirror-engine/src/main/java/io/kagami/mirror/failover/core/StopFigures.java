@@ -1,9 +1,9 @@
 package io.kagami.mirror.failover.core;
 
-import io.kagami.mirror.copy.start.core.LeftOut;
 import io.kagami.mirror.core.LastPosition;
-import io.kagami.mirror.failover.core.Receipt.AbortedTransaction;
-import io.kagami.mirror.failover.core.Receipt.PartitionReceipt;
+import io.kagami.protocol.ledger.LeftOut;
+import io.kagami.protocol.ledger.Receipt.AbortedTransaction;
+import io.kagami.protocol.ledger.Receipt.PartitionReceipt;
 import java.util.List;
 
 /**

@@ -3,11 +3,11 @@ package io.kagami.mirror.failover.restore;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LossLedger.Stop;
 import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.protocol.ledger.Receipt;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -2,7 +2,6 @@ package io.kagami.mirror.failover.stop;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LossLedger;
@@ -10,6 +9,7 @@ import io.kagami.mirror.ports.LossLedger.Wait;
 import io.kagami.mirror.status.Findings;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Collection;

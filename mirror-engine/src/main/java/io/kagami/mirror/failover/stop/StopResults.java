@@ -2,7 +2,6 @@ package io.kagami.mirror.failover.stop;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.failover.core.Receipt;
 import io.kagami.mirror.failover.core.ReceiptText;
 import io.kagami.mirror.failover.stop.core.StopRules;
 import io.kagami.mirror.forward.coordinator.ForwardReport;
@@ -13,6 +12,7 @@ import io.kagami.mirror.status.FailoverLosses;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.LossText;
 import io.kagami.protocol.status.Notice;

@@ -1,7 +1,7 @@
 package io.kagami.mirror.failover.tail;
 
-import io.kagami.mirror.failover.core.Receipt;
-import io.kagami.mirror.failover.core.Receipt.PartitionReceipt;
+import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.ledger.Receipt.PartitionReceipt;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.Uuid;
 

@@ -2,13 +2,13 @@ package io.kagami.mirror.failover.tail;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.failover.core.Receipt;
-import io.kagami.mirror.failover.core.Receipt.PartitionReceipt;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.Findings;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.ledger.Receipt.PartitionReceipt;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

@@ -2,8 +2,6 @@ package io.kagami.mirror.failover.tail;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Feature;
-import io.kagami.mirror.failover.core.Receipt;
-import io.kagami.mirror.failover.core.Receipt.PartitionReceipt;
 import io.kagami.mirror.failover.stop.Receipts;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PushCalls.TailRange;
@@ -17,6 +15,8 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.source.SourceMirrors;
 import io.kagami.protocol.client.admin.OffsetQuery;
+import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.ledger.Receipt.PartitionReceipt;
 import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
 import java.util.HashSet;

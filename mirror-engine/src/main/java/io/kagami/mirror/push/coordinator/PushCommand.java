@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.role.Command;
@@ -20,6 +19,7 @@ import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.push.core.TargetMemory;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.MirrorOperation.State;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

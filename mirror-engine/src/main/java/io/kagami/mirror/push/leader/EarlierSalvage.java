@@ -1,8 +1,8 @@
 package io.kagami.mirror.push.leader;
 
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.peer.PushCalls.TailRange;
 import io.kagami.mirror.ports.LossLedger.SalvageQuery;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.records.BatchView;
 import java.util.ArrayList;
 import java.util.List;

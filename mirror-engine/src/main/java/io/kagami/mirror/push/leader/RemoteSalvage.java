@@ -3,10 +3,10 @@ package io.kagami.mirror.push.leader;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.core.BatchHeader;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.peer.PushCalls.TailRange;
 import io.kagami.mirror.peer.PushCalls.TailStep;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.PlainBatches;
 import io.kagami.protocol.records.SalvageName;

@@ -3,7 +3,6 @@ package io.kagami.mirror.push.leader;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.NotLocalException;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.peer.PushCalls;
@@ -20,6 +19,7 @@ import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.push.leader.RecordComparison.Result;
 import io.kagami.mirror.push.leader.RecordComparison.Rules;
 import io.kagami.mirror.status.TargetLog;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

@@ -1,5 +1,6 @@
 package io.kagami.mirror.sync.covered;
 
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
@@ -163,15 +164,8 @@ public final class CutOffsetReset {
     }
 
     /** A failure becomes part of the outcome. */
-    private <T> CompletableFuture<Void> call(CompletionStage<T> request, Consumer<T> then) {
-        return flow.on(request).handle((value, failure) -> {
-            if (failure == null) {
-                then.accept(value);
-            } else {
-                unavailable = Texts.reason(failure);
-            }
-            return null;
-        });
+    private <T> CompletableFuture<Void> call(CompletionStage<T> request, Consumer<T> onValue) {
+        return Stages.accept(flow.on(request), onValue, failure -> unavailable = Texts.reason(failure));
     }
 
     private CompletableFuture<Void> readAll(Set<String> topics) {

@@ -16,11 +16,12 @@ import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.sync.offsets.GapOffsets;
 import io.kagami.mirror.sync.offsets.SyncedGroups;
-import io.kagami.mirror.sync.offsets.core.GroupDifference;
+import io.kagami.mirror.sync.offsets.core.GroupDifferences;
 import io.kagami.mirror.sync.offsets.core.GroupRules;
 import io.kagami.mirror.sync.offsets.core.SyncedOffset;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.ledger.GroupDifference;
 import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -165,7 +166,7 @@ public final class GroupComparison {
                 SyncedOffsets.Key key = new SyncedOffsets.Key(group, ids.get(at.topic()), at.partition());
                 SyncedOffset last = synced.get(key);
                 long offset = offsetAfterStop(statuses.get(at), at, standing, last);
-                GroupDifference difference = GroupDifference.of(
+                GroupDifference difference = GroupDifferences.of(
                         last,
                         ranges.withoutGap(at, offset),
                         standing.subscribed().contains(at.topic()));
@@ -174,7 +175,7 @@ public final class GroupComparison {
                                 < starts.get(at.topic()).leftOut(at.partition()).endOffset()) {
                     difference = GroupDifference.LEFT_OUT;
                 } else if (forwarded.contains(at.topic())) {
-                    difference = GroupDifference.ofForwarded(
+                    difference = GroupDifferences.ofForwarded(
                             last,
                             ranges.withoutGap(at, offset),
                             standing.subscribed().contains(at.topic()));
@@ -216,7 +217,7 @@ public final class GroupComparison {
         long offset = standing.offset(at);
         if (offset < 0
                 || status == null
-                || GroupDifference.of(last, offset, standing.subscribed().contains(at.topic()))
+                || GroupDifferences.of(last, offset, standing.subscribed().contains(at.topic()))
                         != GroupDifference.CLAMPED
                 || !mirror.covers(at.topic())) {
             return offset;

@@ -2,9 +2,9 @@ package io.kagami.mirror.failover.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.failover.core.Receipt.GroupReceipt;
-import io.kagami.mirror.sync.offsets.core.GroupDifference;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.ledger.GroupDifference;
+import io.kagami.protocol.ledger.Receipt.GroupReceipt;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -1,11 +1,11 @@
 package io.kagami.sim.mirror.swarm;
 
 import io.kagami.broker.metadata.core.TopicImage;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.status.FailoverLosses;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.fault.Health;
 import io.kagami.sim.fault.MajorityLoss;

@@ -2,12 +2,12 @@ package io.kagami.sim.mirror.swarm;
 
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.TopicImage;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.sim.fault.Corruption;
 import io.kagami.sim.fault.Fault;
 import io.kagami.sim.fault.Faults;

@@ -1,5 +1,6 @@
 package io.kagami.mirror.copy.start.core;
 
+import io.kagami.protocol.ledger.LeftOut;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

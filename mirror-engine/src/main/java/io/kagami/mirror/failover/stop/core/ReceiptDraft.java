@@ -1,11 +1,8 @@
 package io.kagami.mirror.failover.stop.core;
 
 import io.kagami.mirror.copy.align.core.CopyBack;
-import io.kagami.mirror.copy.start.core.LeftOut;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.failover.core.OffsetGap;
-import io.kagami.mirror.failover.core.Receipt;
-import io.kagami.mirror.failover.core.Receipt.PartitionReceipt;
 import io.kagami.mirror.failover.core.ReceiptGroups;
 import io.kagami.mirror.failover.core.StopFigures;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -13,6 +10,9 @@ import io.kagami.mirror.ports.LocalPartitions.StopMarks;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.ledger.LeftOut;
+import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.ledger.Receipt.PartitionReceipt;
 import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.protocol.ledger.LeftOut;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -3,6 +3,7 @@ package io.kagami.mirror.sync.offsets.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.sync.offsets.core.SyncedOffset.State;
+import io.kagami.protocol.ledger.GroupDifference;
 import io.kagami.protocol.status.StatusCode;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,7 +28,7 @@ class GroupDifferenceTest {
     })
     void classifies(State state, long destination, boolean subscribed, GroupDifference expected) {
         SyncedOffset last = state == null ? null : new SyncedOffset(10, state);
-        assertThat(GroupDifference.of(last, destination, subscribed)).isEqualTo(expected);
+        assertThat(GroupDifferences.of(last, destination, subscribed)).isEqualTo(expected);
     }
 
     /** The source's offset is 10. */
@@ -43,7 +44,7 @@ class GroupDifferenceTest {
     void progressOnAForwardedTopicIsNoDifference(
             State state, long destination, boolean subscribed, GroupDifference expected) {
         SyncedOffset last = state == null ? null : new SyncedOffset(10, state);
-        assertThat(GroupDifference.ofForwarded(last, destination, subscribed)).isEqualTo(expected);
+        assertThat(GroupDifferences.ofForwarded(last, destination, subscribed)).isEqualTo(expected);
     }
 
     @Test

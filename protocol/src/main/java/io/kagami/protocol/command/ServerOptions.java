@@ -1,15 +1,12 @@
-package io.kagami.cli;
+package io.kagami.protocol.command;
 
-import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
-/** The help entry of {@code kagami server}; the start script runs the server itself, in a JVM set up for it. */
+/** The options of {@code kagami server}. An absent one is null. */
 @Command(
         name = "server",
         mixinStandardHelpOptions = true,
@@ -22,30 +19,28 @@ import picocli.CommandLine.Spec;
             "  kagami server conf/kagami.properties",
             "  kagami server --config=conf/kagami.properties --override log.dirs=/srv/kagami"
         })
-@SuppressWarnings("UnusedVariable") // the fields define the help text
-final class ServerCommand implements Runnable {
+public final class ServerOptions extends LauncherCommand {
     @Parameters(paramLabel = "FILE", arity = "0..1", description = "Broker properties file.")
-    private Path file;
+    public String file;
 
     @Option(names = "--config", paramLabel = "FILE", description = "Alternative to the FILE argument.")
-    private Path config;
+    public String config;
 
     @Option(
             names = "--override",
             paramLabel = "KEY=VALUE",
             description = "Override a config from the file. Repeatable.")
-    private List<String> overrides;
+    public List<String> overrides = new ArrayList<>();
 
-    @Spec
-    private CommandSpec spec;
+    /** Only the entry point of the container image passes it. */
+    @Option(names = "--image-root", hidden = true)
+    public String imageRoot;
 
     @Override
-    public void run() {
-        throw new ParameterException(
-                spec.commandLine(),
-                file == null && config == null
-                        ? "Missing configuration file: pass FILE or --config=FILE"
-                        : "Start the broker with the launcher: bin/kagami server --config "
-                                + (file == null ? config : file) + " ('server' must be the first argument)");
+    String refusal(String words) {
+        return file == null && config == null
+                ? "Missing configuration file: pass FILE or --config=FILE"
+                : "Start the broker with the launcher: bin/kagami server --config " + (file == null ? config : file)
+                        + " ('server' must be the first argument)";
     }
 }

@@ -1,4 +1,4 @@
-package io.kagami.mirror.copy.align.core;
+package io.kagami.protocol.ledger;
 
 import org.apache.kafka.common.Uuid;
 

@@ -1,4 +1,4 @@
-package io.kagami.mirror.copy.start.core;
+package io.kagami.protocol.ledger;
 
 /**
  * The source offsets of one partition that were not copied because of the topic's start position.

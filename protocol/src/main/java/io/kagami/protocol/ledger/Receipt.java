@@ -1,7 +1,5 @@
-package io.kagami.mirror.failover.core;
+package io.kagami.protocol.ledger;
 
-import io.kagami.mirror.copy.start.core.LeftOut;
-import io.kagami.mirror.sync.offsets.core.GroupDifference;
 import io.kagami.protocol.status.Consequence;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
@@ -12,7 +10,7 @@ import org.apache.kafka.common.Uuid;
  * @param stopId metadata index of the record that asked for the stop
  * @param drained whether the stop waited until everything was copied
  * @param differences partitions, group offsets and configs that differ from the source's, or are not known to be equal
- * @param groupsOmitted the number of rows that {@code groups} lacks; see {@link ReceiptGroups}
+ * @param groupsOmitted the number of rows that {@code groups} lacks
  * @param offsetsAgeMs since the source last had no newer offsets than the groups have got; null if the mirror syncs none, or an earlier release wrote the receipt
  * @param handover whether the topic was handed over to the mirror's cluster instead. The end offsets are then those of both clusters, and the group
  *     offsets are the target's.
@@ -111,6 +109,11 @@ public record Receipt(
                 cutMissed,
                 maySkip,
                 differenceCodes);
+    }
+
+    /** Whether any group had an offset, also if its row is omitted. */
+    public boolean hasGroups() {
+        return !groups.isEmpty() || groupsOmitted > 0;
     }
 
     /**

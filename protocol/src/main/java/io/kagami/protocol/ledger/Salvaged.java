@@ -1,4 +1,4 @@
-package io.kagami.mirror.copy.align.core;
+package io.kagami.protocol.ledger;
 
 /**
  * A file with raw batches that were cut or refused.

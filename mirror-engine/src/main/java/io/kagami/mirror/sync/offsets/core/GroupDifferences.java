@@ -1,27 +1,18 @@
 package io.kagami.mirror.sync.offsets.core;
 
+import static io.kagami.protocol.ledger.GroupDifference.AHEAD;
+import static io.kagami.protocol.ledger.GroupDifference.BEHIND;
+import static io.kagami.protocol.ledger.GroupDifference.CLAMPED;
+import static io.kagami.protocol.ledger.GroupDifference.DESTINATION_ONLY;
+import static io.kagami.protocol.ledger.GroupDifference.GONE;
+import static io.kagami.protocol.ledger.GroupDifference.SKIPPED;
+
 import io.kagami.mirror.sync.offsets.core.SyncedOffset.State;
-import io.kagami.protocol.status.Notice;
-import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.ledger.GroupDifference;
 
-/** How a group's offset on the destination differs from the source's. Receipts store the names. */
-public enum GroupDifference {
-    SKIPPED,
-    AHEAD,
-    BEHIND,
-    CLAMPED,
-    LEFT_OUT,
-    GONE,
-    DESTINATION_ONLY;
-
-    public Notice notice(String groups) {
-        return StatusCode.valueOf("GROUPS_" + name()).of(groups);
-    }
-
-    /** Whether it follows from lag, from the start position, or from a group that does not exist on the source. */
-    public boolean isExpected() {
-        return this == CLAMPED || this == LEFT_OUT || this == GONE || this == DESTINATION_ONLY;
-    }
+/** Compares a group's offset on the destination with the one that was last read from the source. */
+public final class GroupDifferences {
+    private GroupDifferences() {}
 
     /**
      * Returns null if there is no difference.

@@ -1,15 +1,9 @@
-package io.kagami.broker.mirror.core;
+package io.kagami.protocol.ledger;
 
-import io.kagami.broker.metadata.core.Incident;
-import io.kagami.mirror.copy.align.core.LedgerEntry;
-import io.kagami.mirror.copy.align.core.Salvaged;
-import io.kagami.mirror.copy.start.core.LeftOut;
-import io.kagami.mirror.failover.core.Receipt;
-import io.kagami.mirror.failover.core.Receipt.AbortedTransaction;
-import io.kagami.mirror.failover.core.Receipt.GroupReceipt;
-import io.kagami.mirror.failover.core.Receipt.PartitionReceipt;
-import io.kagami.mirror.sync.offsets.core.GroupDifference;
 import io.kagami.protocol.JsonText;
+import io.kagami.protocol.ledger.Receipt.AbortedTransaction;
+import io.kagami.protocol.ledger.Receipt.GroupReceipt;
+import io.kagami.protocol.ledger.Receipt.PartitionReceipt;
 import io.kagami.protocol.status.Consequence;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,54 +13,30 @@ import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Values of {@code __mirror_ledger}: JSON, version 1, one object a record, with {@code "type"} entry or receipt. The key of a record is the
- * identity of what it holds.
+ * The values of {@code __mirror_ledger}: one JSON object of version 1, whose {@code "type"} is entry or receipt. A broker reads only what it knows in full. A
+ * client also gets the records of other releases, so for it a missing number is -1 and an unknown name is null.
  */
 public final class LedgerJson {
     private static final long VERSION = 1;
-    private static final int KIND_PART = 3;
-    static final String ENTRY = "entry";
-    static final String RECEIPT = "receipt";
+
+    public static final String ENTRY = "entry";
+    public static final String RECEIPT = "receipt";
 
     private LedgerJson() {}
 
-    public static String identity(LedgerEntry entry) {
-        return String.join(
-                "/",
-                ENTRY,
-                entry.topicId().toString(),
-                Integer.toString(entry.partition()),
-                entry.kind().name(),
-                entry.firstOffset() + (entry.kind() == LedgerEntry.Kind.DAMAGED ? "-" + entry.lastOffset() : ""),
-                entry.mark() + (entry.object() == null ? "" : "/" + entry.object()));
-    }
-
-    /** What the entry of an identity is about. */
-    public static LedgerEntry.Kind kind(String identity) {
-        return LedgerEntry.Kind.valueOf(identity.split("/")[KIND_PART]);
-    }
-
-    public static String identity(Receipt receipt) {
-        return receiptIdentity(receipt.topicId(), receipt.stopId());
-    }
-
-    public static String receiptIdentity(Uuid topicId, long stopId) {
-        return String.join("/", RECEIPT, topicId.toString(), Long.toString(stopId));
-    }
-
-    /** Whether a key is of a receipt; else it is of an entry. */
-    public static boolean isReceipt(String identity) {
-        return identity.startsWith(RECEIPT + "/");
-    }
-
     public static String write(LedgerEntry entry) {
+        return write(entry, entry.kind().name());
+    }
+
+    /** @param kind also that of an incident of the cluster, which no {@link LedgerEntry.Kind} names */
+    public static String write(LedgerEntry entry, String kind) {
         Map<String, Object> map = head(ENTRY);
         map.put("timeMs", entry.timeMs());
         map.put("mirror", entry.mirror());
         map.put("topic", entry.topic());
         map.put("topicId", entry.topicId());
         map.put("partition", entry.partition());
-        map.put("kind", entry.kind());
+        map.put("kind", kind);
         map.put("firstOffset", entry.firstOffset());
         map.put("lastOffset", entry.lastOffset());
         map.put("mark", entry.mark());
@@ -76,24 +46,6 @@ public final class LedgerJson {
         if (entry.object() != null) {
             map.put("object", entry.object());
         }
-        return JsonText.write(map);
-    }
-
-    /** An incident has the members of any other entry. Its range has no known end, and its mark is the new leader epoch. */
-    static String write(Incident incident, Incident.Affected at, String action) {
-        Map<String, Object> map = head(ENTRY);
-        map.put("timeMs", incident.timeMs());
-        map.put("mirror", at.mirror());
-        map.put("topic", at.topic());
-        map.put("topicId", at.topicId());
-        map.put("partition", at.partition());
-        map.put("kind", incident.kind());
-        map.put("firstOffset", at.endOffset());
-        map.put("lastOffset", -1L);
-        map.put("mark", at.leaderEpoch());
-        map.put("bytes", -1L);
-        map.put("action", action);
-        map.put("salvaged", null);
         return JsonText.write(map);
     }
 
@@ -238,71 +190,80 @@ public final class LedgerJson {
 
     /** @throws IllegalStateException when the text is no entry that this program knows */
     public static LedgerEntry readEntry(String text) {
-        return read(
-                text,
-                ENTRY,
-                in -> new LedgerEntry(
-                        in.number("timeMs"),
-                        in.text("mirror"),
-                        in.text("topic"),
-                        Uuid.fromString(in.text("topicId")),
-                        in.integer("partition"),
-                        LedgerEntry.Kind.valueOf(in.text("kind")),
-                        in.number("firstOffset"),
-                        in.number("lastOffset"),
-                        in.number("mark"),
-                        in.number("bytes"),
-                        in.text("action"),
-                        in.has("salvaged")
-                                ? in.object(
-                                        "salvaged",
-                                        s -> new Salvaged(
-                                                s.integer("broker"),
-                                                s.text("path"),
-                                                s.text("sha256"),
-                                                s.number("bytes")))
-                                : null,
-                        in.has("object") ? in.text("object") : null));
+        return read(text, ENTRY, LedgerJson::entry);
+    }
+
+    /** For a client. */
+    public static LedgerEntry entry(Map<?, ?> json) {
+        return entry(new Fields(json, true));
+    }
+
+    private static LedgerEntry entry(Fields in) {
+        return new LedgerEntry(
+                in.number("timeMs"),
+                in.text("mirror"),
+                in.text("topic"),
+                in.named("topicId", Uuid::fromString),
+                in.integer("partition"),
+                in.named("kind", LedgerEntry.Kind::valueOf),
+                in.number("firstOffset"),
+                in.number("lastOffset"),
+                in.number("mark"),
+                in.number("bytes"),
+                in.text("action"),
+                in.has("salvaged")
+                        ? in.object(
+                                "salvaged",
+                                s -> new Salvaged(
+                                        s.integer("broker"), s.text("path"), s.text("sha256"), s.number("bytes")))
+                        : null,
+                in.has("object") ? in.text("object") : null);
     }
 
     /** @throws IllegalStateException when the text is no receipt that this program knows */
     public static Receipt readReceipt(String text) {
-        return read(
-                text,
-                RECEIPT,
-                in -> new Receipt(
-                        in.text("mirror"),
-                        in.text("topic"),
-                        Uuid.fromString(in.text("topicId")),
-                        in.number("stopId"),
-                        in.text("sourceClusterId"),
-                        in.number("stoppedAtMs"),
-                        in.flag("drained"),
-                        in.flag("forced"),
-                        in.list("partitions", LedgerJson::readPartition),
-                        in.list(
-                                "groups",
-                                g -> new GroupReceipt(
-                                        g.text("group"),
-                                        g.integer("partition"),
-                                        g.number("offset"),
-                                        g.number("ageMs"),
-                                        g.has("difference") ? GroupDifference.valueOf(g.text("difference")) : null)),
-                        in.texts("differences"),
-                        in.has("groupsOmitted") ? in.integer("groupsOmitted") : 0,
-                        in.has("offsetsAgeMs") ? in.number("offsetsAgeMs") : null,
-                        in.has("handover") && in.flag("handover"),
-                        in.has("cut")
-                                ? in.object("cut", cut -> new Receipt.Cut(cut.number("ageMs"), cut.flag("counted")))
-                                : null,
-                        in.has("cutMissed") && in.flag("cutMissed"),
-                        in.texts("maySkip"),
-                        in.has("differenceCodes")
-                                ? in.list(
-                                        "differenceCodes",
-                                        each -> new Receipt.Difference(
-                                                each.text("code"), Consequence.named(each.text("consequence"))))
-                                : List.of()));
+        return read(text, RECEIPT, LedgerJson::receipt);
+    }
+
+    /** For a client. */
+    public static Receipt receipt(Map<?, ?> json) {
+        return receipt(new Fields(json, true));
+    }
+
+    private static Receipt receipt(Fields in) {
+        return new Receipt(
+                in.text("mirror"),
+                in.text("topic"),
+                in.named("topicId", Uuid::fromString),
+                in.number("stopId"),
+                in.text("sourceClusterId"),
+                in.number("stoppedAtMs"),
+                in.flag("drained"),
+                in.flag("forced"),
+                in.list("partitions", LedgerJson::readPartition),
+                in.list(
+                        "groups",
+                        g -> new GroupReceipt(
+                                g.text("group"),
+                                g.integer("partition"),
+                                g.number("offset"),
+                                g.number("ageMs"),
+                                g.has("difference") ? g.named("difference", GroupDifference::valueOf) : null)),
+                in.texts("differences"),
+                in.has("groupsOmitted") ? in.integer("groupsOmitted") : 0,
+                in.has("offsetsAgeMs") ? in.number("offsetsAgeMs") : null,
+                in.flagIfPresent("handover"),
+                in.has("cut")
+                        ? in.object("cut", cut -> new Receipt.Cut(cut.number("ageMs"), cut.flag("counted")))
+                        : null,
+                in.flagIfPresent("cutMissed"),
+                in.texts("maySkip"),
+                in.has("differenceCodes")
+                        ? in.list(
+                                "differenceCodes",
+                                each -> new Receipt.Difference(
+                                        each.text("code"), Consequence.named(each.text("consequence"))))
+                        : List.of());
     }
 
     private static PartitionReceipt readPartition(Fields in) {
@@ -317,7 +278,7 @@ public final class LedgerJson {
                 in.number("recordsBehind"),
                 in.number("bytesBehind"),
                 in.number("msBehind"),
-                in.has("sourceSilent") && in.flag("sourceSilent"),
+                in.flagIfPresent("sourceSilent"),
                 in.list(
                         "aborted",
                         t -> new AbortedTransaction(
@@ -342,7 +303,7 @@ public final class LedgerJson {
 
     private static <T> T read(String text, String type, Function<Fields, T> how) {
         try {
-            Fields in = new Fields((Map<?, ?>) JsonText.read(text));
+            Fields in = new Fields((Map<?, ?>) JsonText.read(text), false);
             if (in.number("version") != VERSION || !type.equals(in.text("type"))) {
                 throw new IllegalStateException("a ledger record has version " + in.number("version") + " and type "
                         + in.text("type") + "; expected version " + VERSION + " and type " + type);
@@ -354,7 +315,7 @@ public final class LedgerJson {
     }
 
     /** The members of an object; one that is missing is null. */
-    private record Fields(Map<?, ?> map) {
+    private record Fields(Map<?, ?> map, boolean lenient) {
         boolean has(String name) {
             return map.get(name) != null;
         }
@@ -364,7 +325,7 @@ public final class LedgerJson {
         }
 
         long number(String name) {
-            return (Long) map.get(name);
+            return lenient && !has(name) ? -1 : (Long) map.get(name);
         }
 
         int integer(String name) {
@@ -372,7 +333,22 @@ public final class LedgerJson {
         }
 
         boolean flag(String name) {
-            return (Boolean) map.get(name);
+            return (!lenient || has(name)) && (Boolean) map.get(name);
+        }
+
+        boolean flagIfPresent(String name) {
+            return has(name) && flag(name);
+        }
+
+        <T> T named(String name, Function<String, T> parser) {
+            try {
+                return lenient && !has(name) ? null : parser.apply(text(name));
+            } catch (IllegalArgumentException unknown) {
+                if (lenient) {
+                    return null;
+                }
+                throw unknown;
+            }
         }
 
         /** Empty if the field is absent. */
@@ -383,14 +359,16 @@ public final class LedgerJson {
         }
 
         <T> T object(String name, Function<Fields, T> how) {
-            return how.apply(new Fields((Map<?, ?>) map.get(name)));
+            return how.apply(new Fields((Map<?, ?>) map.get(name), lenient));
         }
 
         <T> List<T> list(String name, Function<Fields, T> how) {
-            return ((List<?>) map.get(name))
-                    .stream()
-                            .map(each -> how.apply(new Fields((Map<?, ?>) each)))
-                            .toList();
+            return lenient && !has(name)
+                    ? List.of()
+                    : ((List<?>) map.get(name))
+                            .stream()
+                                    .map(each -> how.apply(new Fields((Map<?, ?>) each, lenient)))
+                                    .toList();
         }
     }
 }
