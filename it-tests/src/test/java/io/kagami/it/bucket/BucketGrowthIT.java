@@ -71,6 +71,8 @@ class BucketGrowthIT {
         Map<String, String> config = new HashMap<>(s3.newBucket(topic));
         config.putAll(PROMPT_CLEANING);
         config.putAll(Map.of("bucket.interval.ms", "150", "bucket.history.ms", "1500"));
+        // A mirrored record is cleaned only after the config sync has confirmed the policy for it.
+        config.put("mirror.metadata.refresh.interval.ms", "200");
         try (KagamiProcess kagami = KagamiProcess.start(topic, config);
                 BucketView bucket = new BucketView(config);
                 KafkaProducer<byte[], byte[]> producer =
