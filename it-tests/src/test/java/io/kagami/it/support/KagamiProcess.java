@@ -187,7 +187,7 @@ public final class KagamiProcess implements AutoCloseable {
                         .put(
                                 "KAGAMI_JVM_OPTS",
                                 LEAK_DETECTION + "-XX:MaxDirectMemorySize=256m " + FIRST_COMPILER + jvmOptions + " "
-                                        + failpointOption + " " + archiveOptions());
+                                        + failpointOption + " " + archiveOptions() + " " + System.getProperty("coverage.jvm", ""));
             }
             process = builder.start();
             Process started = process;
