@@ -107,7 +107,10 @@ class HelpTest {
     @MethodSource("commands")
     void theReferenceNamesEveryOption(CommandSpec command) throws IOException {
         String reference = Files.readString(REFERENCE);
-        assertThat(command.options()).allSatisfy(option -> assertThat(reference).contains(option.longestName()));
+        // Only the image's entry point passes that option.
+        assertThat(command.options())
+                .filteredOn(option -> !option.longestName().equals("--image-root"))
+                .allSatisfy(option -> assertThat(reference).contains(option.longestName()));
     }
 
     @Test

@@ -53,10 +53,13 @@ public final class StorageOptions {
                 description = "The old broker's metadata.log.dir, if it is not one of its log directories.")
         public String metadata;
 
-        @Option(names = "--move", description = "Move the files instead of copying them; same file system only.")
+        @Option(
+                names = "--move",
+                arity = "0",
+                description = "Move the files instead of copying them; same file system only.")
         public boolean move;
 
-        @Option(names = "--yes", description = "Perform the import (default: dry run).")
+        @Option(names = "--yes", arity = "0", description = "Perform the import (default: dry run).")
         public boolean yes;
     }
 
@@ -111,7 +114,7 @@ public final class StorageOptions {
                         "The topic whose oldest records may be deleted, whatever its cleanup policy. Internal topics are refused. Without it, the ten largest topics are listed.")
         public String topic;
 
-        @Option(names = "--yes", description = "Delete the records (default: only list their offsets).")
+        @Option(names = "--yes", arity = "0", description = "Delete the records (default: only list their offsets).")
         public boolean yes;
     }
 
@@ -139,11 +142,14 @@ public final class StorageOptions {
 
         @Option(
                 names = "--survivors",
-                paramLabel = "ID",
+                paramLabel = "ID,...",
                 description = "Further nodes that keep their data (default: none).")
         public List<String> survivors = new ArrayList<>();
 
-        @Option(names = "--yes", description = "Perform the recovery (default: only list what may be lost).")
+        @Option(
+                names = "--yes",
+                arity = "0",
+                description = "Perform the recovery (default: only list what may be lost).")
         public boolean yes;
     }
 }
