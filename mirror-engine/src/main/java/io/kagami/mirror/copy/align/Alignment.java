@@ -72,6 +72,12 @@ public final class Alignment {
 
     /** One alignment. Responses are discarded once it is no longer current. */
     private record Run(PartitionAlignment part, Trigger why, BooleanSupplier current) implements Cancellable {
+        /** It is current until the partition's next action. */
+        static Run of(PartitionAlignment part, Trigger why) {
+            long action = part.owner().action();
+            return new Run(part, why, () -> part.owner().action() == action);
+        }
+
         boolean mirroring() {
             return why != Trigger.STATE;
         }
@@ -98,20 +104,19 @@ public final class Alignment {
 
     /** The action of LOG_ALIGNMENT. */
     public void align(PartitionAlignment part) {
-        long action = part.owner().action();
-        Run run = new Run(part, Trigger.STATE, () -> part.owner().action() == action);
+        Run run = Run.of(part, Trigger.STATE);
         if (source.same(part.fetch().sourceKey())) {
             attempt(run, 1);
             return;
         }
         // This node's metadata may be older than that from which the coordinator created the topic.
-        mirror.whenDone(source.refresh(part.id().topic()), refreshed -> {
+        mirror.whenDone(source.refresh(part.id().topic()), run.ifCurrent(refreshed -> {
             if (source.same(part.fetch().sourceKey())) {
                 attempt(run, 1);
-            } else if (run.current().getAsBoolean()) {
+            } else {
                 part.owner().failed(guard.anotherTopic(part));
             }
-        });
+        }));
     }
 
     /** Finds what the first alignment of an existing topic would truncate, and changes nothing. */
@@ -139,8 +144,7 @@ public final class Alignment {
 
     /** The action of ULE_RECOVERY. */
     public void converge(PartitionAlignment part) {
-        long action = part.owner().action();
-        attempt(new Run(part, Trigger.STATE, () -> part.owner().action() == action), 1);
+        attempt(Run.of(part, Trigger.STATE), 1);
     }
 
     /** Handles OFFSET_OUT_OF_RANGE. The partition must be detached from its fetcher. */
@@ -170,8 +174,7 @@ public final class Alignment {
             part.owner().followUnclean();
             return;
         }
-        long action = part.owner().action();
-        Run run = new Run(part, Trigger.OUT_OF_RANGE, () -> part.owner().action() == action);
+        Run run = Run.of(part, Trigger.OUT_OF_RANGE);
         String how = ended(sourceEpoch, sourceEnd);
         findDivergence(run, Long.MAX_VALUE, 1, (at, common) -> {
             if (common.end() < at.endOffset()) {
@@ -238,11 +241,8 @@ public final class Alignment {
     /** Empties the log for {@code --recopy}, then aligns it as usual. */
     private void recopy(Run run, int attempt) {
         PartitionAlignment part = run.part();
-        mirror.whenDone(source.offsets().logStart(part.id().topic(), part.id().partition()), response -> {
+        mirror.whenDone(source.offsets().logStart(part.id().topic(), part.id().partition()), run.ifCurrent(response -> {
             Optional<Position> at = mirror.local().position(part.id());
-            if (!run.current().getAsBoolean()) {
-                return;
-            }
             if (response.refused()) {
                 part.owner().failed(response.refusal(part.id().topic()));
             } else if (!response.ok() || at.isEmpty()) {
@@ -253,7 +253,7 @@ public final class Alignment {
                 part.fetch().onSourceStart(response.sourceStart());
                 planner.all(part, run.current(), at.get(), () -> attempt(run, 1));
             }
-        });
+        }));
     }
 
     /** Compares by leader epochs, which is valid because the whole log came from this source. */
@@ -262,17 +262,16 @@ public final class Alignment {
         int lastEpoch = at.isEmpty() ? -1 : at.lastBatchEpoch();
         int leaderEpoch =
                 source.leader(part.id().topic(), part.id().partition()).epoch();
-        mirror.whenDone(source.offsets().epochEnd(part.id().topic(), part.id().partition(), lastEpoch), response -> {
-            if (!run.current().getAsBoolean()) {
-                return;
-            }
-            Runnable judge = () -> onResponse(run, lastEpoch, leaderEpoch, response, attempt);
-            if (response.ok() && lostEvidence(part, at, response.sourceStart())) {
-                planner.recordUncompared(part, run.current(), at, judge);
-            } else {
-                judge.run();
-            }
-        });
+        mirror.whenDone(
+                source.offsets().epochEnd(part.id().topic(), part.id().partition(), lastEpoch),
+                run.ifCurrent(response -> {
+                    Runnable judge = () -> onResponse(run, lastEpoch, leaderEpoch, response, attempt);
+                    if (response.ok() && lostEvidence(part, at, response.sourceStart())) {
+                        planner.recordUncompared(part, run.current(), at, judge);
+                    } else {
+                        judge.run();
+                    }
+                }));
     }
 
     /** Whether the source has deleted all records in which the failed alignment may have found a divergence. */
@@ -474,10 +473,7 @@ public final class Alignment {
             return;
         }
         Position at = local.get();
-        divergence.find(part.id(), at, bound, found -> {
-            if (!run.current().getAsBoolean()) {
-                return;
-            }
+        divergence.find(part.id(), at, bound, run.ifCurrent(found -> {
             if (found instanceof Found.Point common) {
                 part.fetch().onSourceStart(common.sourceStart());
                 then.found(at, common);
@@ -490,22 +486,19 @@ public final class Alignment {
             } else {
                 part.owner().failed(Failure.retryable(StatusCode.ALIGNMENT_FAILED.of(((Found.Refused) found).text())));
             }
-        });
+        }));
     }
 
     /** The first alignment after a start, when the origin of the log's records is unknown. */
     private void first(Run run, int attempt) {
         PartitionAlignment part = run.part();
-        mirror.whenDone(source.mirrors().positions(List.of(part.id().topicId())), response -> {
-            if (!run.current().getAsBoolean()) {
-                return;
-            }
+        mirror.whenDone(source.mirrors().positions(List.of(part.id().topicId())), run.ifCurrent(response -> {
             if (response.ok()) {
                 first(run, response, attempt);
             } else {
                 retry(run, response.failure(), attempt);
             }
-        });
+        }));
     }
 
     private void first(Run run, SourceMirrors.Response response, int attempt) {
@@ -579,11 +572,13 @@ public final class Alignment {
         long limit = bound.map(LastPosition::endOffset).orElse(log.startOffset());
         findDivergence(run, limit, attempt, (at, found) -> {
             if (bound.isPresent() && found.end() < at.endOffset()) {
-                ExistingLogCheck.onlyMarks(mirror, part.id(), at, found, bound.get(), only -> {
-                    if (run.current().getAsBoolean()) {
-                        checkGap(run, at, found, true, only, attempt);
-                    }
-                });
+                ExistingLogCheck.onlyMarks(
+                        mirror,
+                        part.id(),
+                        at,
+                        found,
+                        bound.get(),
+                        run.ifCurrent(only -> checkGap(run, at, found, true, only, attempt)));
             } else {
                 checkGap(run, at, found, bound.isPresent(), false, attempt);
             }
@@ -673,17 +668,10 @@ public final class Alignment {
                 run.part(),
                 mirror.local().remove(run.part().id(), Removal.restartAt(offset, Removal.Reason.SOURCE_START)),
                 run.current(),
-                at -> {
-                    if (run.current().getAsBoolean()) {
-                        then.run();
-                    }
-                },
-                failure -> {
-                    if (run.current().getAsBoolean()) {
-                        Notice cause = StatusCode.LOG_RESET_FAILED.of(offset, Texts.reason(failure));
-                        run.part().owner().failed(Failure.realign(cause));
-                    }
-                });
+                run.ifCurrent(at -> then.run()),
+                run.ifCurrent(failure -> run.part()
+                        .owner()
+                        .failed(Failure.realign(StatusCode.LOG_RESET_FAILED.of(offset, Texts.reason(failure))))));
     }
 
     private void restarted(Run run) {

@@ -8,8 +8,12 @@ interface Cancellable {
     BooleanSupplier current();
 
     default <T> Consumer<T> ifCurrent(Consumer<T> next) {
+        return ifCurrent(current(), next);
+    }
+
+    static <T> Consumer<T> ifCurrent(BooleanSupplier current, Consumer<T> next) {
         return value -> {
-            if (current().getAsBoolean()) {
+            if (current.getAsBoolean()) {
                 next.accept(value);
             }
         };

@@ -1,5 +1,7 @@
 package io.kagami.mirror.copy.align;
 
+import static io.kagami.mirror.copy.align.Cancellable.ifCurrent;
+
 import io.kagami.log.core.Removal;
 import io.kagami.log.core.Removal.Extent;
 import io.kagami.mirror.LeaderContext;
@@ -115,9 +117,7 @@ final class LogTruncator {
             Consumer<Throwable> failed) {
         Consumer<Throwable> abandon = failure -> {
             onDecided.run();
-            if (current.getAsBoolean()) {
-                failed.accept(failure);
-            }
+            ifCurrent(current, failed).accept(failure);
         };
         Optional<Position> local = mirror.local().position(part.id());
         if (local.isEmpty()) {
@@ -227,11 +227,7 @@ final class LogTruncator {
                             .log("Truncated the destination log; see the loss ledger for details");
                     awaitReplicas(part, plan.allReplicas(), current, done);
                 },
-                failure -> {
-                    if (current.getAsBoolean()) {
-                        failed.accept(failure);
-                    }
-                });
+                ifCurrent(current, failed));
     }
 
     /** Tracks a change to the log as a write in flight, for which a pause or a stop waits. */
@@ -302,12 +298,10 @@ final class LogTruncator {
      * @param next runs after the attempt, with a delay if it failed
      */
     private void raiseEpoch(PartitionAlignment part, BooleanSupplier current, Runnable next) {
-        Consumer<String> retry = reason -> {
-            if (current.getAsBoolean()) {
-                part.owner().note("bumping the leader epoch after a truncation failed and is being retried: " + reason);
-                mirror.executor().after(EPOCH_RETRY_MS, next);
-            }
-        };
+        Consumer<String> retry = ifCurrent(current, reason -> {
+            part.owner().note("bumping the leader epoch after a truncation failed and is being retried: " + reason);
+            mirror.executor().after(EPOCH_RETRY_MS, next);
+        });
         Optional<Position> at = mirror.local().position(part.id());
         if (at.isEmpty()) {
             retry.accept("the destination log is offline; see the server log");

@@ -1,5 +1,7 @@
 package io.kagami.mirror.copy.align;
 
+import static io.kagami.mirror.copy.align.Cancellable.ifCurrent;
+
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.loop.MirrorExecutor;
@@ -32,24 +34,10 @@ final class TruncationGuard {
 
     /** Exactly one of the callbacks runs, on the loop, unless {@code current} has become false. */
     void check(PartitionAlignment part, BooleanSupplier current, Runnable proceed, Consumer<Failure> refused) {
-        request(
-                part,
-                () -> {
-                    if (current.getAsBoolean()) {
-                        proceed.run();
-                    }
-                },
-                why -> {
-                    if (current.getAsBoolean()) {
-                        refused.accept(why);
-                    }
-                });
-    }
-
-    private void request(PartitionAlignment part, Runnable proceed, Consumer<Failure> refused) {
+        Consumer<Failure> refuse = ifCurrent(current, refused);
         loop.whenDone(
                 source.sharedMetadata(List.of(part.id().topic())),
-                metadata -> {
+                ifCurrent(current, metadata -> {
                     ClusterMetadata.Topic topic =
                             metadata.topics().get(part.id().topic());
                     if (topic == null || topic.errorCode() != 0) {
@@ -57,10 +45,10 @@ final class TruncationGuard {
                     } else if (!source.same(part.fetch().sourceKey())) {
                         refused.accept(anotherTopic(part));
                     } else {
-                        unlessLooped(part, proceed, refused);
+                        unlessLooped(part, current, proceed, refused);
                     }
-                },
-                failure -> refused.accept(
+                }),
+                failure -> refuse.accept(
                         postponed("the metadata request to the source failed: " + Texts.reason(failure))));
     }
 
@@ -68,8 +56,9 @@ final class TruncationGuard {
         return Failure.realign(StatusCode.TRUNCATION_POSTPONED.of(reason));
     }
 
-    private void unlessLooped(PartitionAlignment part, Runnable proceed, Consumer<Failure> refused) {
-        loop.whenDone(source.mirrors().paths(), metadata -> {
+    private void unlessLooped(
+            PartitionAlignment part, BooleanSupplier current, Runnable proceed, Consumer<Failure> refused) {
+        loop.whenDone(source.mirrors().paths(), ifCurrent(current, metadata -> {
             Optional<Failure> loop = source.mirrors().loop(part.id().topic());
             if (!metadata.ok()) {
                 refused.accept(postponed(metadata.failure()));
@@ -78,6 +67,6 @@ final class TruncationGuard {
             } else {
                 proceed.run();
             }
-        });
+        }));
     }
 }

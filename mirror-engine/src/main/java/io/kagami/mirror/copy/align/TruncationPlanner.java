@@ -1,5 +1,7 @@
 package io.kagami.mirror.copy.align;
 
+import static io.kagami.mirror.copy.align.Cancellable.ifCurrent;
+
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.Removal;
 import io.kagami.log.core.Removal.Extent;
@@ -216,11 +218,10 @@ final class TruncationPlanner {
                 common.common(),
                 "saved what was written since the failover in a file of its own, before a recopy",
                 false);
-        mirror.onLoop(truncator.save(part, written, at), saved -> empty.run(), failure -> {
-            if (current.getAsBoolean()) {
-                fail(part, failure);
-            }
-        });
+        mirror.onLoop(
+                truncator.save(part, written, at),
+                saved -> empty.run(),
+                ifCurrent(current, failure -> fail(part, failure)));
     }
 
     /**
@@ -257,22 +258,11 @@ final class TruncationPlanner {
 
     void recordGap(PartitionAlignment part, BooleanSupplier current, LedgerEntry entry, String text, Runnable then) {
         mirror.onLoop(
-                mirror.ledger().add(entry),
-                written -> {
-                    if (current.getAsBoolean()) {
-                        then.run();
-                    }
-                },
-                failure -> {
-                    if (current.getAsBoolean()) {
-                        Notice why = StatusCode.LEDGER_WRITE_FAILED.of(text, Texts.reason(failure));
-                        part.owner()
-                                .failed(
-                                        MirrorPeers.awaitsUpgrade(failure)
-                                                ? Failure.storage(why)
-                                                : Failure.realign(why));
-                    }
-                });
+                mirror.ledger().add(entry), ifCurrent(current, written -> then.run()), ifCurrent(current, failure -> {
+                    Notice why = StatusCode.LEDGER_WRITE_FAILED.of(text, Texts.reason(failure));
+                    part.owner()
+                            .failed(MirrorPeers.awaitsUpgrade(failure) ? Failure.storage(why) : Failure.realign(why));
+                }));
     }
 
     void run(PartitionAlignment part, BooleanSupplier current, LogTruncator.Plan plan, Runnable then) {
