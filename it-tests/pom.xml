@@ -105,12 +105,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- its tests start whole clusters -->
-      <id>full</id>
-      <properties><test.forks>2</test.forks></properties>
-    </profile>
-  </profiles>
 </project>

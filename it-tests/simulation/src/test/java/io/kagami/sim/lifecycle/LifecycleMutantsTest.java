@@ -117,7 +117,7 @@ class LifecycleMutantsTest extends MutantSuite {
             mistakeMutant(
                     "the offsets of the source's recreated topic reach the old copy",
                     Invariant.OLD_COPY,
-                    edit("mirror/sync/offsets/GroupRound", "return Stages.of(", "changed.clear(); return Stages.of(")),
+                    edit("mirror/sync/offsets/GroupRound", "confirm(changed)", "confirm(Set.of())")),
             mistakeMutant(
                     "the source's retention is reported as a mistake",
                     Invariant.SILENT_PURGE,
