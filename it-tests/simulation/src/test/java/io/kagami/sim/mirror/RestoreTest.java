@@ -25,6 +25,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Undoing a failover. Each test begins with t0 stopped at offset 30, and the group billing at offset 5. */
@@ -256,6 +257,34 @@ class RestoreTest {
             world.applications.records.deleteBefore(T0, 10);
 
             assertThat(restore()).containsExactly(StatusCode.RESTORE_RESETS_CONFIGS);
+        });
+    }
+
+    /** The destination has deleted ten records since the failover, which the source still has. */
+    @ParameterizedTest
+    @CsvSource({
+        "retention.bytes, 100, false, false",
+        "retention.bytes, 100, true, true",
+        "retention.bytes, 100000, false, true",
+        "retention.ms, -1, false, true",
+        "retention.ms, 9000000000000000, false, true",
+        "retention.ms, 15000, false, false",
+        "cleanup.policy, compact, false, true"
+    })
+    void deletedRecordsAreCopiedAgainUnlessTheSourcesRetentionExplainsThem(
+            String key, String value, boolean written, boolean copied) {
+        simulate(Map.of(key, value), () -> {
+            world.setTopicConfig("t0", "retention.ms", "-1");
+            world.setTopicConfig("t0", "retention.bytes", "-1");
+            world.setTopicConfig("t0", "cleanup.policy", "delete");
+            world.run(20_000);
+            if (written) {
+                world.applications.produce("t0", 0);
+            }
+            world.applications.records.deleteBefore(T0, 10);
+
+            assertThat(codes(ok(world.operator.restore("all", Permit.DRY_RUN))).contains(StatusCode.RESTORE_RECOPIES))
+                    .isEqualTo(copied);
         });
     }
 

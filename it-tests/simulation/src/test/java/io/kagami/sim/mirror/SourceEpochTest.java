@@ -12,6 +12,7 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -136,6 +137,27 @@ class SourceEpochTest extends PartitionScenarios {
                 assertThat(leaderEpoch()).isGreaterThanOrEqualTo(source.epoch);
             }
             assertThat(epochs).hasSizeBetween(3, 6);
+        });
+    }
+
+    @Test
+    void aSourceThatRespondsWithALargerEpochTruncatesNothing() {
+        simulate(() -> {
+            mirror(3);
+            ok(world.operator.stop("t0"));
+            world.applications.produce("t0", 0);
+            world.source.intercept = (request, response) -> {
+                if (response instanceof OffsetForLeaderEpochResponseData ends) {
+                    ends.topics()
+                            .forEach(topic -> topic.partitions().forEach(end -> end.setLeaderEpoch(source.epoch + 1)));
+                }
+                return response;
+            };
+
+            assertThat(Operator.errorOf(world.operator.start("t0", Permit.TRUNCATE_LOCAL)))
+                    .isNotZero();
+            assertThat(world.writable("t0", 0)).isTrue();
+            assertThat(copy().truncations()).isZero();
         });
     }
 }

@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -168,7 +167,6 @@ class TopicIdentityTest extends PartitionScenarios {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
-    @Tag("full")
     void aTopicThatGainsItsIdWhileItIsStoppedIsRestored(int nodes) {
         MirrorWorld.simulate(1, nodes, Map.of(), started -> {
             world = started;

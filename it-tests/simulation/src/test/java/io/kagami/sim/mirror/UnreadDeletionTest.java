@@ -117,6 +117,23 @@ class UnreadDeletionTest extends PartitionScenarios {
     }
 
     @Test
+    void aDeletionThatEndsInsideTheNextBatchLeavesNoGap() {
+        simulate(() -> {
+            begin();
+            commit(GROUP, 2);
+            ok(world.operator.pause(topic));
+            source.appendBatch(3, 10);
+            source.trim(11);
+            ok(world.operator.resume(topic));
+            world.await("the batch", () -> copy().end() == 13);
+
+            assertThat(world.ledger()).extracting(LedgerEntry::kind).containsOnly(LedgerEntry.Kind.UNREAD_DELETED);
+            assertThat(salvagedOffsets())
+                    .startsWith(LongStream.range(0, 10).boxed().toArray(Long[]::new));
+        });
+    }
+
+    @Test
     void aPurgeUpToTheCurrentOffsetsOfTheSelectedGroupsIsSilent() {
         simulate(() -> {
             world.configs.put("groups.exclude", "debug");

@@ -12,6 +12,8 @@ import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class EpochSearchTest {
     /** A log, one epoch per offset; the leader epoch may be above the last record's. */
@@ -194,5 +196,28 @@ class EpochSearchTest {
         Step.Lookup ask = (Step.Lookup) EpochSearch.begin(local, Long.MAX_VALUE);
         assertThat(EpochSearch.next(local, ask, new EpochAnswer(3, 8))).isEqualTo(new Step.Common(0));
         assertThat(EpochSearch.next(local, ask, new EpochAnswer(3, 4))).isEqualTo(new Step.Common(0));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4, 0", "5, 5", "6, 5"})
+    void anEmptyLogWithoutEpochsIsCommonUnlessTheSourceIsShorter(long sourceEnd, long common) {
+        Local local = new Local(5, 5, -1, epoch -> Optional.empty());
+
+        assertThat(EpochSearch.next(local, new Step.Lookup(3, 5), new EpochAnswer(3, sourceEnd)))
+                .isEqualTo(new Step.Common(common));
+    }
+
+    @Test
+    void anUndefinedEndOffsetLeadsToTheEpochBelowIfTheLogStillHasIt() {
+        Log ours = log(2, 1, 1, 2, 2);
+        Step.Lookup requested = new Step.Lookup(2, 4);
+        EpochAnswer undefined = new EpochAnswer(2, -1);
+
+        assertThat(EpochSearch.next(new Local(1, 4, 2, ours::floor), requested, undefined))
+                .isEqualTo(new Step.Lookup(1, 2));
+        assertThat(EpochSearch.next(new Local(2, 4, 2, ours::floor), requested, undefined))
+                .isEqualTo(new Step.Common(0));
+        assertThat(EpochSearch.next(new Local(0, 2, 1, ours::floor), new Step.Lookup(1, 2), new EpochAnswer(-1, -1)))
+                .isEqualTo(new Step.Common(0));
     }
 }
