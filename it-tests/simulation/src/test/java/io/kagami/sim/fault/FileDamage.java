@@ -66,7 +66,8 @@ final class FileDamage {
         long size = INDEXES.contains(kind) ? withoutPadding(file) : NodeFiles.size(file);
         List<Located> batches = kind.equals(SEGMENT) ? NodeFiles.batches(file) : List.of();
         List<Located> copied = copied(file, batches);
-        boolean onlyFlips = copied.size() < batches.size();
+        boolean onlyFlips =
+                copied.size() < batches.size() || (kind.equals(SEGMENT) && hidesNewestBatches(file, batches));
         int way = onlyFlips ? 2 : faults.random.nextInt(4);
         if (way == 0 || size < 2) {
             faults.note(node + " loses " + file);
@@ -100,6 +101,14 @@ final class FileDamage {
         return batches.stream()
                 .filter(located -> located.batch().nextOffset() <= copiedEnd)
                 .toList();
+    }
+
+    /** Earlier damage can hide batches that no other node has. */
+    private boolean hidesNewestBatches(Path segment, List<Located> batches) {
+        long readable = batches.isEmpty() ? 0 : batches.get(batches.size() - 1).endPosition();
+        return readable < NodeFiles.size(segment)
+                && NodeFiles.below(node, segment.getParent().toString()).stream()
+                        .noneMatch(file -> NodeFiles.kind(file).equals(SEGMENT) && file.compareTo(segment) > 0);
     }
 
     private static long withoutPadding(Path index) {

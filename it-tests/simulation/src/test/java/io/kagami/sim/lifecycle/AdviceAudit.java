@@ -36,16 +36,17 @@ final class AdviceAudit {
      * @param counted how many records it may remove on Kagami
      * @param endsHold whether it gives up the held records
      * @param recreates whether it deletes the source's topic
+     * @param handsOver whether it gives the source Kagami's configs, so that the count applies there too
      */
-    record Preview(long counted, boolean endsHold, boolean recreates) {
+    record Preview(long counted, boolean endsHold, boolean recreates, boolean handsOver) {
         static final Preview NOTHING = counting(0);
         static final Preview EVERYTHING = counting(Long.MAX_VALUE);
 
         /** For an event on the source, which Kagami may follow. {@link LastCopyAudit} judges those. */
-        static final Preview FOLLOWS_SOURCE = new Preview(0, true, false);
+        static final Preview FOLLOWS_SOURCE = new Preview(0, true, false, false);
 
         static Preview counting(long counted) {
-            return new Preview(counted, false, false);
+            return new Preview(counted, false, false, false);
         }
     }
 
@@ -192,7 +193,8 @@ final class AdviceAudit {
                 missing(onOrigin, values(originNow.stream()), row -> isRemovable(row, HeldRecords.NONE));
         require(
                 step,
-                kept.containsAll(values(replacedOnOrigin.stream())),
+                kept.containsAll(values(replacedOnOrigin.stream()))
+                        || (preview.handsOver() && replacedOnOrigin.size() <= preview.counted()),
                 () -> origin + " has lost " + replacedOnOrigin + " with " + origin.target.configs(topic));
 
         if (world.role(topic) == Role.MIRRORED

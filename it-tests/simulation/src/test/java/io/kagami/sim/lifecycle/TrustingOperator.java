@@ -164,7 +164,8 @@ final class TrustingOperator {
                         .max()
                         .orElse(0),
                 false,
-                notices.stream().anyMatch(notice -> notice.is(StatusCode.PUSH_RECREATES)));
+                notices.stream().anyMatch(notice -> notice.is(StatusCode.PUSH_RECREATES)),
+                order.command() == Command.HANDOVER);
     }
 
     private long count(Order order, String topic, Notice notice) {
