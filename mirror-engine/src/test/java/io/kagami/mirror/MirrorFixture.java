@@ -1,0 +1,206 @@
+package io.kagami.mirror;
+
+import static io.kagami.mirror.Ports.port;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.config.EngineOptions;
+import io.kagami.mirror.config.MirrorConfig;
+import io.kagami.mirror.config.Settings;
+import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.role.TopicRole;
+import io.kagami.mirror.core.role.TopicRole.Refill;
+import io.kagami.mirror.core.role.TopicRole.Trigger;
+import io.kagami.mirror.loop.ManualLoop;
+import io.kagami.mirror.meters.MirrorMeters;
+import io.kagami.mirror.peer.LeaderCalls;
+import io.kagami.mirror.peer.MirrorPeers;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.BrokerPorts;
+import io.kagami.mirror.ports.FailoverStore;
+import io.kagami.mirror.ports.Leadership;
+import io.kagami.mirror.ports.LocalCluster;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalConfigs;
+import io.kagami.mirror.ports.LocalGroups;
+import io.kagami.mirror.ports.LocalPartitions;
+import io.kagami.mirror.ports.LocalPushes;
+import io.kagami.mirror.ports.LossLedger;
+import io.kagami.mirror.ports.MirrorJournal;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.protocol.Causes;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The mirror "m" on a single node with a {@link ManualLoop}. A test adds the methods of the ports that it needs, by name. */
+public final class MirrorFixture {
+    public static final Uuid TOPIC_ID = Uuid.ONE_UUID;
+    public static final MirrorPartition PARTITION = new MirrorPartition("m", "t", TOPIC_ID, 0);
+    public static final TopicRole.Mirrored MIRRORED =
+            new TopicRole.Mirrored("m", false, Refill.NONE, Trigger.NONE, Set.of());
+
+    private static final Map<String, String> DEFAULTS = Map.of(
+            "cleanup.policy",
+            "delete",
+            "retention.ms",
+            "-1",
+            "retention.bytes",
+            "-1",
+            "delete.retention.ms",
+            "1000",
+            "min.compaction.lag.ms",
+            "0",
+            "max.compaction.lag.ms",
+            Long.toString(Long.MAX_VALUE));
+
+    public final ManualLoop loop = new ManualLoop();
+    public final StubSource client = new StubSource();
+    public final Map<String, LocalTopic> topics = new TreeMap<>();
+
+    /** Of every local topic. */
+    public final Map<String, String> overrides = new HashMap<>();
+
+    public final Set<Feature> missingFeatures = new HashSet<>();
+    public final Map<String, Function<Object[], Object>> cluster = new HashMap<>();
+    public final Map<String, Function<Object[], Object>> local = new HashMap<>();
+    public final Map<String, Function<Object[], Object>> journal = new HashMap<>();
+    public final Map<String, Function<Object[], Object>> ledger = new HashMap<>();
+    public final Map<String, Function<Object[], Object>> groups = new HashMap<>();
+    public final Map<String, Function<Object[], Object>> synced = new HashMap<>();
+    public final Map<String, Function<Object[], Object>> pushes = new HashMap<>();
+    public final Map<String, Function<Object[], Object>> failovers = new HashMap<>();
+    public final Map<String, Function<Object[], Object>> leader = new HashMap<>();
+    public final LeaderContext mirror;
+    public final SourceCluster source;
+    public final PartitionLeaders leaders;
+
+    private final Map<String, String> configs = new HashMap<>(Map.of("bootstrap.servers", "127.0.0.1:1"));
+
+    /** Both clusters begin with the topic "t", which has one partition. */
+    public MirrorFixture() {
+        Leadership leadership = port(
+                Leadership.class,
+                Map.of(
+                        "self",
+                        any -> 0,
+                        "leader",
+                        any -> 0,
+                        "otherBrokers",
+                        any -> List.of(),
+                        "electedEpoch",
+                        any -> 0,
+                        "released",
+                        any -> false,
+                        "catchUp",
+                        any -> completedFuture(null)));
+        LocalConfigs localConfigs = port(
+                LocalConfigs.class,
+                Map.of(
+                        "overrides",
+                        any -> Map.copyOf(overrides),
+                        "defaultValue",
+                        arguments -> DEFAULTS.get((String) arguments[0]),
+                        "problem",
+                        any -> null));
+        cluster.put("clusterId", any -> "destination");
+        cluster.put("leadership", any -> leadership);
+        cluster.put("configs", any -> localConfigs);
+        cluster.put("supports", arguments -> !missingFeatures.contains((Feature) arguments[0]));
+        cluster.put("topic", arguments -> Optional.ofNullable(topics.get((String) arguments[0])));
+        cluster.put("topicsOf", any -> List.copyOf(topics.values()));
+        pushes.put("readers", any -> (Executor) Runnable::run);
+        leader.put("clockMs", any -> completedFuture(loop.nowMs()));
+        BrokerPorts ports = new BrokerPorts(
+                port(LocalPartitions.class, local),
+                port(LocalCluster.class, cluster),
+                port(MirrorJournal.class, journal),
+                port(LossLedger.class, ledger),
+                port(LocalGroups.class, groups),
+                port(SyncedOffsets.class, synced),
+                port(LocalPushes.class, pushes),
+                null,
+                port(FailoverStore.class, failovers),
+                null);
+        mirror = new LeaderContext(
+                "m",
+                new Settings(MirrorConfig.parse(configs), EngineOptions.DEFAULT),
+                loop,
+                ports,
+                new MirrorMeters(new SimpleMeterRegistry(), "m", loop));
+        source = new SourceCluster(mirror, client, "source", other -> {});
+        leaders = new PartitionLeaders(mirror, port(MirrorPeers.class, "on", any -> port(LeaderCalls.class, leader)));
+        addTopic("t", 1);
+    }
+
+    public void configure(String key, String value) {
+        configs.put(key, value);
+        mirror.settings().change(MirrorConfig.parse(configs));
+    }
+
+    /** Creates or replaces the topic on both clusters. */
+    public void addTopic(String name, int partitions) {
+        topics.put(name, new LocalTopic(name, TOPIC_ID, partitions, MIRRORED, TOPIC_ID, 1, -1, 0));
+        client.putTopic(name, TOPIC_ID, partitions, Errors.NONE);
+        refreshMetadata();
+    }
+
+    public void refreshMetadata() {
+        assertThat(run(source.metadata(null))).isCompleted();
+    }
+
+    /** Applies a command to the topic "t". */
+    public LocalTopic setRole(TopicRole role) {
+        return topics.compute(
+                "t",
+                (name, before) -> new LocalTopic(
+                        name,
+                        TOPIC_ID,
+                        before.partitions(),
+                        role,
+                        TOPIC_ID,
+                        before.desiredIndex() + 1,
+                        role.isForwarded() ? 0 : -1,
+                        before.forwardingIndex() + (role.isForwarded() ? 1 : 0)));
+    }
+
+    /** Runs the tasks that are due now. */
+    public <T> CompletableFuture<T> run(CompletionStage<T> stage) {
+        return run(stage, 0);
+    }
+
+    public <T> CompletableFuture<T> run(CompletionStage<T> stage, long ms) {
+        loop.run(ms);
+        return stage.toCompletableFuture();
+    }
+
+    /** The stage must succeed within this time. */
+    public <T> T result(CompletionStage<T> stage, long ms) {
+        assertThat(run(stage, ms)).isDone();
+        return stage.toCompletableFuture().join();
+    }
+
+    public <T> T result(CompletionStage<T> stage) {
+        return result(stage, 0);
+    }
+
+    /** The error by which the stage's failure is reported, or NONE. */
+    public Errors error(CompletionStage<?> stage) {
+        return result(stage.handle((value, failure) ->
+                failure == null ? Errors.NONE : Errors.forCode(Refused.codeOf(Causes.of(failure)))));
+    }
+}

@@ -1,0 +1,19 @@
+package io.kagami.mirror.operation;
+
+import io.kagami.mirror.core.OperationRequest;
+import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.protocol.status.MirrorOperation;
+import java.util.List;
+import java.util.Set;
+
+/** Creates operations for the tests of other packages. */
+public final class Operations {
+    private Operations() {}
+
+    public static Operation drain(MirrorExecutor clock, String topic) {
+        return new Operation(
+                clock,
+                OperationRequest.resolved("id", MirrorOperation.Kind.DRAIN, List.of(topic), List.of(), Set.of(), 0),
+                null);
+    }
+}
