@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.management.ThreadMXBean;
 import io.kagami.log.StartDigest;
 import io.kagami.mirror.core.TailSearch.Verdict;
+import io.kagami.protocol.records.BatchBuilder;
+import io.kagami.protocol.records.Codec;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -126,6 +128,52 @@ class SameRecordsTest {
                 }
             }
             return builder.build().buffer();
+        }
+    }
+
+    @Test
+    void aDigestIsTakenFromTheBatchThatHoldsTheOffset() {
+        ByteBuffer batches = ByteBuffer.allocate(1024)
+                .put(batch(4, FIRST))
+                .put(batch(5, LAST))
+                .flip();
+        assertThat(SameRecords.digest(batches, 5)).isEqualTo(DELETED.value());
+        assertThat(SameRecords.digest(batches, 6)).isEqualTo(SameRecords.NO_DIGEST);
+    }
+
+    @Test
+    void batchesAreTheSameOnlyIfAllTheirCommonRecordsAre() {
+        assertThat(SameRecords.judge(batch(4, FIRST, LAST), stored(FIRST, LAST)))
+                .isEqualTo(Verdict.SAME);
+        assertThat(SameRecords.judge(batch(4, FIRST, LAST), stored(LAST, LAST))).isEqualTo(Verdict.OTHER);
+        assertThat(SameRecords.judge(batch(4, FIRST), stored(null, LAST))).isEqualTo(Verdict.UNKNOWN);
+        assertThat(SameRecords.judge(ByteBuffer.allocate(0), stored(FIRST))).isEqualTo(Verdict.UNKNOWN);
+        assertThat(SameRecords.judge(batch(4, FIRST), ByteBuffer.allocate(0))).isEqualTo(Verdict.UNKNOWN);
+    }
+
+    @Test
+    void aControlRecordIsNotTheSameAsADataRecordWithItsContent() {
+        ByteBuffer ours = batch(0, new SimpleRecord(1, new byte[4], new byte[6]));
+        BatchBuilder theirs =
+                new BatchBuilder(Codec.NONE).producer(1, (short) 0, 0).append(1, new byte[4], new byte[6]);
+        assertThat(SameRecords.judge(ours, theirs.build())).isEqualTo(Verdict.SAME);
+        assertThat(SameRecords.judge(ours, theirs.control().build())).isEqualTo(Verdict.OTHER);
+    }
+
+    @Test
+    void aBatchAtAnotherOffsetProvesNoRetry() {
+        assertThat(SameRecords.judgeRetry(batch(0, LAST), batch(4, LAST), 4)).isEqualTo(Verdict.SAME);
+        assertThat(SameRecords.judgeRetry(batch(0, LAST), batch(4, LAST), 5)).isEqualTo(Verdict.UNKNOWN);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"LOG_APPEND_TIME, SAME", "CREATE_TIME, OTHER"})
+    void aRetryMayHaveAnotherTimestampOnlyIfTheSourceSetsIt(TimestampType type, Verdict expected) {
+        try (MemoryRecordsBuilder builder =
+                MemoryRecords.builder(ByteBuffer.allocate(1024), Compression.NONE, type, 4)) {
+            builder.append(record(77, new byte[] {1}, new byte[] {2}, "h"));
+            assertThat(SameRecords.judgeRetry(batch(0, LAST), builder.build().buffer(), 4))
+                    .isEqualTo(expected);
         }
     }
 }

@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.inspect.core.BatchComparison.Chunk;
 import io.kagami.mirror.inspect.core.BatchComparison.Difference;
 import io.kagami.mirror.inspect.core.BatchComparison.Result;
+import io.kagami.protocol.records.BatchBuilder;
+import io.kagami.protocol.records.Codec;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.TimestampType;
@@ -107,5 +110,106 @@ class BatchComparisonTest {
 
         assertThat(chunk.nextOffset()).isEqualTo(2);
         assertThat(chunk.fault()).isNull();
+    }
+
+    private static Optional<Long> firstDifference(ByteBuffer source, ByteBuffer replica, boolean compacted) {
+        return BatchComparison.compare(new Chunk(source, 9, null), new Chunk(replica, 9, null), 0, 9, compacted)
+                .difference()
+                .map(Difference::offset);
+    }
+
+    private static ByteBuffer withWrongChecksum(ByteBuffer log) {
+        return log.put(log.limit() - 2, (byte) 'x');
+    }
+
+    /** One compressed message of format 1. */
+    private static ByteBuffer legacy(String... records) {
+        MemoryRecordsBuilder builder = MemoryRecords.builder(
+                ByteBuffer.allocate(512),
+                (byte) 1,
+                Compression.gzip().build(),
+                TimestampType.CREATE_TIME,
+                offset(records[0]));
+        for (String record : records) {
+            builder.appendWithOffset(offset(record), 1, null, record.getBytes(StandardCharsets.UTF_8));
+        }
+        return builder.build().buffer();
+    }
+
+    @Test
+    void aBatchAfterTheSourcesLastOneNeedsCompactionAndAValidChecksum() {
+        assertThat(firstDifference(log("0 1"), log("0 1|2 3"), false)).contains(2L);
+        assertThat(firstDifference(log("0 1"), log("0 1|2 3"), true)).isEmpty();
+        assertThat(firstDifference(log("0 1"), withWrongChecksum(log("0 1|2 3")), true))
+                .contains(2L);
+    }
+
+    @Test
+    void aCorruptBatchOfTheSourceIsNotTakenForACompactedOne() {
+        assertThat(firstDifference(log("0|2 3"), log("0|4"), true)).isEmpty();
+        assertThat(firstDifference(withWrongChecksum(log("0|2 3")), log("0|4"), true))
+                .contains(2L);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0|1|2, 3,", "0|1|2, 4, 3", "0|2, 3, 1"})
+    void damageBeyondTheRangeCountsOnlyIfABatchLooksCompacted(String replica, long to, Long expected) {
+        Result result = BatchComparison.compare(
+                Chunk.of(log("0|1|2"), 0, to), new Chunk(log(replica), 3, "damaged"), 0, to, true);
+        assertThat(result.difference().map(Difference::offset)).isEqualTo(Optional.ofNullable(expected));
+    }
+
+    @Test
+    void compressedLegacyMessagesAreComparedByTheirRecords() {
+        assertThat(firstDifference(legacy("0", "1", "2"), legacy("1"), true)).isEmpty();
+        assertThat(firstDifference(legacy("0", "1", "2"), legacy("1'"), true)).contains(1L);
+        assertThat(firstDifference(legacy("1"), legacy("0", "1", "2"), true)).isEmpty();
+        assertThat(firstDifference(legacy("1'"), legacy("0", "1", "2"), true)).contains(1L);
+        assertThat(firstDifference(log("0 1"), legacy("1'", "2"), true)).contains(1L);
+    }
+
+    @Test
+    void aBatchIsComparedWithEveryBatchThatItOverlaps() {
+        assertThat(firstDifference(log("0 1 2 3"), log("0 1|3"), true)).isEmpty();
+        assertThat(firstDifference(log("0 1 2 3"), log("0 1|3'"), true)).contains(3L);
+        assertThat(firstDifference(log("0 1|3'"), log("0 1 2 3"), true)).contains(3L);
+    }
+
+    private static BatchBuilder writtenBy(long producerId, int sequence) {
+        return new BatchBuilder(Codec.NONE)
+                .producer(producerId, (short) 0, sequence)
+                .append(1, new byte[4], new byte[6]);
+    }
+
+    @Test
+    void anEqualRecordOfAnotherProducerOrOfAControlBatchDiffers() {
+        assertThat(firstDifference(writtenBy(1, 0).build(), writtenBy(1, 5).build(), true))
+                .isEmpty();
+        assertThat(firstDifference(writtenBy(1, 0).build(), writtenBy(2, 0).build(), true))
+                .contains(0L);
+        assertThat(firstDifference(
+                        writtenBy(1, 0).build(), writtenBy(1, 0).control().build(), true))
+                .contains(0L);
+    }
+
+    @Test
+    void theRecordsThatTheReplicaLacksAreListedExceptInLegacyFormats() {
+        assertThat(compare(log("0 1 2|3 4|5"), log("0 2|5"), 0, 6, true).lacking())
+                .isEqualTo(Map.of(1L, 1L, 3L, 4L));
+        assertThat(compare(legacy("0", "1"), log(""), 0, 2, true).lacking()).isEmpty();
+    }
+
+    @Test
+    void theListOfLackingRecordsIsBounded() {
+        ByteBuffer source = ByteBuffer.allocate(1 << 20);
+        for (int offset = 0; offset <= 10_000; offset++) {
+            source.put(new BatchBuilder(Codec.NONE)
+                    .baseOffset(offset)
+                    .append(1, new byte[0], new byte[0])
+                    .build());
+        }
+        Result result = compare(source.flip(), log(""), 0, 10_001, true);
+        assertThat(result.compactedBatches()).isEqualTo(10_001);
+        assertThat(result.lacking().size()).isEqualTo(10_000);
     }
 }

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A log is a string with one character per offset: a letter is a record with that key, {@code -} an abort marker and {@code .} a gap. A capital is another producer's. */
+/**
+ * A log is a string with one character per offset: a letter is a record with that key, {@code -} an abort marker and {@code .} a gap. A capital is another producer's.
+ * {@code !} is a tombstone of the key a. {@code *} is a record without a key, and {@code #} such a record of another producer.
+ */
 class RecordComparisonTest {
     private static final long PUSH = 7;
 
@@ -25,6 +28,12 @@ class RecordComparisonTest {
             char c = offsets.charAt(offset);
             if (c == '-') {
                 bytes.put(BatchBuilder.endTxnMarker(offset, 0, 0, PUSH, (short) 0, false, 0));
+            } else if (c == '*' || c == '#' || c == '!') {
+                bytes.put(new BatchBuilder(Codec.NONE)
+                        .baseOffset(offset)
+                        .producer(c == '#' ? 1 : PUSH, (short) 0, 0)
+                        .append(5, c == '!' ? new byte[] {'a'} : null, c == '!' ? null : new byte[1])
+                        .build());
             } else if (c != '.') {
                 bytes.put(new BatchBuilder(Codec.NONE)
                         .baseOffset(offset)
@@ -136,5 +145,95 @@ class RecordComparisonTest {
 
         assertThat(RecordComparison.offsetOf(difference)).isEqualTo(1);
         assertThat(comparison.onlyOnTarget()).extracting(BatchView::baseOffset).containsExactly(1L, 2L, 3L);
+    }
+
+    private static String outcome(RecordComparison.Rules rules, String own, long removed, String target) {
+        Notice difference = new RecordComparison(
+                        rules,
+                        new RecordComparison.Local(0, own.length(), -1, removed, offset -> -1, from -> log(own, from)))
+                .run(log(target, 0), 0, target.length())
+                .difference();
+        return difference == null ? "equal" : difference.code() + " " + RecordComparison.offsetOf(difference);
+    }
+
+    private static PushProgress progress(long common, long leastCompacted, long mostCompacted) {
+        return new PushProgress(
+                new PushProgress.Origin(common, common, 0),
+                new PushProgress.Compaction(leastCompacted, mostCompacted, mostCompacted),
+                common,
+                common,
+                0,
+                0,
+                null);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // this cluster, the target, the end of the mirrored range, result
+        "a.bc, AA, 2, PUSH_DIFFERS 1",
+        "a.bc, AA, 4, equal",
+        "a.bc, A#, 2, equal",
+        "a.-a, AA, 2, equal",
+        "a.-b, AA, 2, PUSH_DIFFERS 1"
+    })
+    void inTheSameEpochOnlyTheLastMirroredRecordsWithAKeyNeedASuccessor(
+            String own, String target, long common, String expected) {
+        assertThat(outcome(
+                        new RecordComparison.Rules(PUSH, common, false, common, progress(common, 0, 0), 2),
+                        own,
+                        0,
+                        target))
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // this cluster, the target, the offset below which tombstones are removed, result
+        "b..c, b!, 2, PUSH_UNVERIFIABLE 1",
+        "b..c, b!, 1, PUSH_DIFFERS 1",
+        "b..c, ba, 2, PUSH_DIFFERS 1",
+        "b.-,  b!, 2, PUSH_UNVERIFIABLE 1",
+        "b.-!, b!, 2, PUSH_DIFFERS 1"
+    })
+    void anUnconfirmedTombstoneInAGapMayHaveExpiredUnlessItIsTheNextRecord(
+            String own, String target, long removed, String expected) {
+        assertThat(outcome(new RecordComparison.Rules(PUSH, 0, true, 0, progress(0, 0, 0), 2), own, removed, target))
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // the target, another replica's compacted offset, whether the push is writing, result
+        ".b, 0, false, equal",
+        "-b, 0, true,  PUSH_DIFFERS 0",
+        "-b, 2, true,  equal",
+        "-b, 2, false, PUSH_DIFFERS 0"
+    })
+    void theTargetsCompactionDoesNotExplainAMarkerInPlaceOfARecord(
+            String target, long compacted, boolean writing, String expected) {
+        RecordComparison.Rules rules =
+                new RecordComparison.Rules(PUSH, 0, true, 2, progress(0, 0, compacted), writing ? Long.MAX_VALUE : 2);
+        assertThat(outcome(rules, "ab", 0, target)).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // this cluster, the target, the end of the mirrored range, the lowest compacted offset of any leader, result
+        "aa, -a, 0, 0, equal",
+        "aa, -a, 1, 0, PUSH_DIFFERS 0",
+        "aa, .a, 1, 0, equal",
+        "*b, -b, 0, 0, equal",
+        "!b, -b, 0, 1, equal",
+        "!b, -b, 0, 0, PUSH_DIFFERS 0",
+        "ab, -b, 0, 1, PUSH_DIFFERS 0"
+    })
+    void theTargetMayLackOnlyWhatAnotherReplicaCanHaveCompacted(
+            String own, String target, long common, long leastCompacted, String expected) {
+        assertThat(outcome(
+                        new RecordComparison.Rules(PUSH, common, true, 0, progress(common, leastCompacted, 2), 2),
+                        own,
+                        0,
+                        target))
+                .isEqualTo(expected);
     }
 }
