@@ -19,10 +19,12 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FinalLog;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.status.Statuses;
 import io.kagami.mirror.sync.covered.CutOffsetReset;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,6 +50,10 @@ class CutReleaseTest {
     private final List<PartitionStatus> statuses = new ArrayList<>();
     private final List<FinalLog> reset = new ArrayList<>();
     private final List<FinalLog> clamped = new ArrayList<>();
+    private final Set<MirrorPartition> released = new HashSet<>();
+    private CompletableFuture<Void> resetting = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> reporting = CompletableFuture.completedFuture(null);
+    private int inspections;
     private boolean resetFails;
     private Notice problem;
     private StoredCut stored;
@@ -65,7 +71,7 @@ class CutReleaseTest {
                         "topicsOf",
                         any -> List.of(TOPIC),
                         "leadership",
-                        any -> port(Leadership.class, "released", id -> false)));
+                        any -> port(Leadership.class, "released", id -> released.contains((MirrorPartition) id[0]))));
         MirrorContext mirror = Ports.context(loop, cluster, null, new MemoryStore());
         stored = new StoredCut(mirror);
         release = new CutRelease(
@@ -78,13 +84,16 @@ class CutReleaseTest {
                         return CompletableFuture.failedFuture(new IllegalStateException("no coordinator"));
                     }
                     reset.addAll(logs);
-                    return record.apply(new CutOffsetReset.Outcome("", problem)).toCompletableFuture();
+                    return resetting.thenCompose(set -> record.apply(new CutOffsetReset.Outcome("", problem)));
                 },
                 logs -> {
                     clamped.addAll(logs);
                     return CompletableFuture.completedFuture(null);
                 },
-                topics -> CompletableFuture.completedFuture(new StatusSnapshot(Map.of("t", statuses), List.of())));
+                topics -> {
+                    inspections++;
+                    return reporting.thenApply(reported -> new StatusSnapshot(Map.of("t", statuses), List.of()));
+                });
         ProvenCut cut = new ProvenCut(
                 0,
                 0,
@@ -203,5 +212,79 @@ class CutReleaseTest {
         assertThat(reach(1)).isCompleted();
         assertThat(clamped).containsExactly(log(1));
         assertThat(header().applied()).isFalse();
+    }
+
+    @Test
+    void aPartitionThatIsAlreadyWritableIsNotAwaitedAndKeepsItsOffsets() {
+        released.add(log(1).id());
+        assertThat(reach(0)).isCompleted();
+        assertThat(reset).containsExactly(log(0));
+    }
+
+    @Test
+    void aMissedCutSetsNoOffsetsOfAPartitionThatIsAlreadyWritable() {
+        assertThat(run(stored.update(header -> header.missed("abandoned")))).isCompleted();
+        released.add(log(1).id());
+        problem = StatusCode.CUT_GROUPS_ACTIVE.of("g");
+        assertThat(run(release.await(List.of(log(0), log(1))))).isCompleted();
+        assertThat(reset).containsExactly(log(0));
+        assertThat(clamped).isEmpty();
+    }
+
+    @Test
+    void requestsDoNotTimeOutWhileTheOffsetsAreBeingSet() {
+        resetting = new CompletableFuture<>();
+        List<CompletableFuture<Void>> requests = List.of(reach(0), reach(1));
+        loop.run(CutRelease.WAIT_MS);
+        assertThat(requests).noneMatch(CompletableFuture::isDone);
+        assertThat(release.waitingFor()).isEmpty();
+        resetting.complete(null);
+        loop.run(0);
+        assertThat(requests).allSatisfy(request -> assertThat(request).isCompleted());
+        assertThat(reset).containsExactly(log(0), log(1));
+    }
+
+    @Test
+    void aFailureOfTheOffsetsIsReportedUntilAPartitionIsBlocked() {
+        assertThat(release.waitingFor()).isEmpty();
+        resetFails = true;
+        assertThat(List.of(reach(0), reach(1))).allMatch(CompletableFuture::isCompletedExceptionally);
+        assertThat(reach(0)).isNotDone();
+        assertThat(release.waitingFor().map(Notice::code)).contains(StatusCode.CUT_OFFSETS_FAILED.name());
+        statuses.add(PartitionStatus.unknown(log(1).id(), "no leader"));
+        loop.run(CutRelease.WAIT_MS);
+        assertThat(release.waitingFor()).contains(StatusCode.CUT_NOT_REACHED.of("t-1"));
+    }
+
+    @Test
+    void aPartitionThatReportsNoProblemIsAwaitedWithoutALimit() {
+        PartitionStatus busy = Statuses.mirroring("t", 0, 0, -1);
+        statuses.add(new PartitionStatus(
+                log(1).id(),
+                busy.state(),
+                busy.state(),
+                1,
+                busy.applied(),
+                false,
+                busy.log(),
+                -1,
+                busy.fetch(),
+                Optional.empty(),
+                null,
+                List.of()));
+        waitFor(2 * CutRelease.PARTITION_PATIENCE_MS);
+        assertThat(header().isMissed()).isFalse();
+        assertThat(reach(0)).isNotDone();
+    }
+
+    @Test
+    void oneInspectionRunsAtATimeAndAFailedOneIsRepeated() {
+        reporting = new CompletableFuture<>();
+        waitFor(2 * CutRelease.WAIT_MS);
+        assertThat(inspections).isEqualTo(1);
+        reporting.completeExceptionally(new IllegalStateException("no response"));
+        waitFor(CutRelease.WAIT_MS);
+        assertThat(inspections).isEqualTo(2);
+        assertThat(header().isMissed()).isFalse();
     }
 }

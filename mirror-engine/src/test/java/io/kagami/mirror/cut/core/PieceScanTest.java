@@ -6,6 +6,10 @@ import static io.kagami.mirror.cut.core.Header.Kind.DATA;
 import static io.kagami.mirror.cut.core.Header.Kind.PLAIN;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.log.core.ControlRecord;
+import io.kagami.protocol.records.BatchBuilder;
+import io.kagami.protocol.records.Codec;
+import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -57,5 +61,26 @@ class PieceScanTest {
         assertThat(Header.of(1, 1, COMMIT).sendTo(scan)).isTrue();
         assertThat(Header.of(2, 1, DATA).sendTo(scan)).isFalse();
         assertThat(scan.endOffset()).isEqualTo(3);
+    }
+
+    @Test
+    void aLegacyMessageShowsNoGapBecauseItsHeaderHasOnlyItsLastOffset() {
+        ByteBuffer batch = new BatchBuilder(Codec.NONE)
+                .baseOffset(5)
+                .append(1, new byte[0], new byte[0])
+                .build();
+        assertThat(PieceScan.lacksRecords(batch, 0, 0)).isTrue();
+        assertThat(PieceScan.lacksRecords(batch.put(16, (byte) 1), 0, 0)).isFalse();
+    }
+
+    @Test
+    void aControlBatchThatEndsNoTransactionIsNoPiece() {
+        BatchBuilder batch = new BatchBuilder(Codec.NONE)
+                .producer(1, EPOCH, 0)
+                .transactional()
+                .append(1, new byte[] {0, 0, 0, 9}, new byte[6]);
+        assertThat(PieceScan.pieceOf(batch.build(), 0, ControlRecord.NONE)).contains(Piece.ofRecords(1, 0, 1));
+        ByteBuffer control = batch.control().build();
+        assertThat(PieceScan.pieceOf(control, 0, ControlRecord.of(control, 0))).isEmpty();
     }
 }

@@ -6,11 +6,18 @@ import static io.kagami.mirror.cut.core.Header.Kind.DATA;
 import static io.kagami.mirror.cut.core.Header.Kind.PLAIN;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.log.core.ControlRecord;
+import io.kagami.protocol.records.BatchBuilder;
+import io.kagami.protocol.records.Codec;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class TailScanTest {
     /** The cut ends at offset 10. It keeps the open transaction of producer 1, and has not decided that of producer 2. */
@@ -63,5 +70,19 @@ class TailScanTest {
         assertThat(plan.producers()).hasSize(256);
         assertThat(plan.lostCommits(Set.of())).isEqualTo(600);
         assertThat(plan.lostCommits(Set.of(7L, 1_000L, 1_001L))).isEqualTo(596);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 0", "1, 99"})
+    void aBatchThatCompactionHasEmptiedIsNoDiscardedWrite(int records, long lastMs) {
+        TailScan scan = new TailScan(new PartitionCut(0, 5, 10, List.of(), List.of(2L), null));
+        assertThat(Header.of(10, 2, COMMIT).sendTo(scan)).isTrue();
+        ByteBuffer batch = new BatchBuilder(Codec.NONE)
+                .baseOffset(11)
+                .append(99, new byte[0], new byte[0])
+                .build();
+        assertThat(scan.read(batch.putInt(DefaultRecordBatch.RECORDS_COUNT_OFFSET, records), 0, ControlRecord.NONE))
+                .isTrue();
+        assertThat(scan.plan(0, 12).discarded().lastMs()).isEqualTo(lastMs);
     }
 }

@@ -7,6 +7,7 @@ import io.kagami.mirror.cut.core.Piece;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.ports.InternalRecords.StateRecord;
 import io.kagami.mirror.ports.InternalRecords.Step;
+import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;
@@ -132,5 +133,44 @@ class BookmarkReplayTest extends Script {
         settle();
         assertThat(cut.bookmark().states().byPartition()).containsExactly(1L);
         assertThat(cut.bookmark().offsets().byPartition()).containsExactly(1L);
+    }
+
+    private void replayPlain(long logOffset, GroupPosition value) {
+        replay.replay(OFFSETS, null, new TreeMap<>(Map.of(logOffset, new OffsetRecord("g", A, value))));
+    }
+
+    @Test
+    void aTransactionalOffsetDoesNotReplaceOneThatWasWrittenAfterIt() {
+        replay.replay(
+                OFFSETS, Piece.ofRecords(9, 0, 1), new TreeMap<>(Map.of(0L, new OffsetRecord("g", A, position(5)))));
+        replayPlain(1, position(7));
+        replay.replay(OFFSETS, Piece.ofMarker(9, (short) 0, 2, true), new TreeMap<>());
+        tracker.onFetched("g", Map.of(), Set.of(A));
+        assertThat(settle()).isTrue();
+        assertThat(offset("g", A)).isEqualTo(7);
+    }
+
+    @Test
+    void aWithheldOffsetIsAwaitedIfTheLastOneWasDeleted() {
+        replayPlain(0, null);
+        tracker.onFetched("g", Map.of(), Set.of(A));
+        assertThat(settle()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aGroupIsNoLongerTransactionalAfterItsOffsetWasDeleted(boolean deleted) {
+        replayPlain(0, deleted ? null : position(4));
+        tracker.onFetched("g", Map.of(A, position(6)), Set.of());
+        assertThat(settle()).isTrue();
+        assertThat(rows.values()).containsExactly(new GroupOffsets("g", "a", !deleted, Map.of(0, position(6))));
+    }
+
+    @Test
+    void aDeletedOffsetOrOneOfAnotherTopicHasConsumedNoOpenTransaction() {
+        replayCommit(new OffsetRecord("excluded", B, null), true);
+        replayCommit(new OffsetRecord("excluded", OLD, position(1)), true);
+        assertThat(settle()).isTrue();
+        assertThat(stable(B)).isZero();
     }
 }

@@ -314,4 +314,30 @@ class CutTrackerTest {
         }
         return values;
     }
+
+    @Test
+    void theDeletionOfAnOffsetInATransactionConsumesNothing() {
+        settle();
+        transaction("id", null);
+        assertThat(settle().orElseThrow().topics().get(OUT.topic()).get(0).stableOffset())
+                .isEqualTo(2);
+        transaction("id", offset(101));
+        assertThat(settle().orElseThrow().topics().get(OUT.topic()).get(0).stableOffset())
+                .isEqualTo(2);
+    }
+
+    @Test
+    void inputThatWasDeletedBeforeTheCutsBarrierDoesNotPreventTheCut() {
+        settle();
+        transaction("id", offset(10));
+        settle();
+        inputStart = 50;
+        assertThat(round(true)).isEmpty();
+        assertThat(round(true)).isPresent();
+        assertThat(tracker.onEnds(ends())).isEmpty();
+        ends.put(OUT, 3L);
+        scan(OUT, List.of(), 1);
+        assertThat(tracker.advance(true)).isEmpty();
+        assertThat(tracker.takeCut(true).orElseThrow().offsets()).isEqualTo(at(10, true));
+    }
 }

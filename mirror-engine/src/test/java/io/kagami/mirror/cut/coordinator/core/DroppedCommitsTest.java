@@ -185,4 +185,26 @@ class DroppedCommitsTest extends Script {
         assertCurrent();
         assertThat(stable(B)).isZero();
     }
+
+    @Test
+    void inputFromAPartitionThatWasNeverMirroredStrandsACommit() {
+        process(1, new PartitionName("a", 1), 1, B);
+        round();
+        delete(A);
+        settle();
+        assertCurrent();
+        assertThat(stable(B)).isZero();
+        log(B).end++;
+        assertReleased();
+    }
+
+    @Test
+    void theDeletionOfAnOffsetIsNoLostInput() {
+        delete(A);
+        CutOffsets.Key key = new CutOffsets.Key("g", A);
+        assertThat(new DroppedCommits(topics).isLost(new CutOffsets.Write(key, position(1), 0)))
+                .isTrue();
+        assertThat(new DroppedCommits(topics).isLost(new CutOffsets.Write(key, null, 0)))
+                .isFalse();
+    }
 }

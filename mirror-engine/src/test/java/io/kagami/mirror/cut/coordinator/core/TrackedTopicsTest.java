@@ -10,7 +10,9 @@ import io.kagami.mirror.ports.InternalRecords.Step;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -351,5 +353,67 @@ class TrackedTopicsTest extends Script {
         complete(1, NEW);
         assertCurrent();
         assertThat(stable(NEW)).isEqualTo(2);
+    }
+
+    @Test
+    void offsetsAndTransactionsOfATopicThatIsNotTrackedAreIgnored() {
+        topics.onFetched("idle", Map.of(OLD, position(1)), Set.of(OLD));
+        transact(1, A, OLD);
+        assertCurrent();
+        assertThat(offset("idle", OLD)).isEqualTo(-1);
+        assertThat(Stream.of("a", "b", "old").filter(topics::hasTransactions)).containsExactly("a");
+    }
+
+    @Test
+    void aPendingOffsetShowsThatAnEnteringTopicHasTransactions() {
+        topics.addOutside("other", 1);
+        topics.enter("other");
+        assertThat(topics.hasTransactions("other")).isFalse();
+        topics.onFetched("busy", Map.of(), Set.of(new PartitionName("other", 0)));
+        assertThat(topics.hasTransactions("other")).isTrue();
+    }
+
+    @Test
+    void anOutsideTopicWaitsForRecordsOnlyUntilItHasCaughtUp() {
+        Optional<CutObstacle> lagging =
+                Optional.of(new CutObstacle(StatusCode.CUT_WAITS_FOR_RECORDS, List.of("old-0")));
+        topics.addOutside("old", 1);
+        assertThat(topics.entryObstacle(List.of("old"))).isEqualTo(lagging);
+        assertThat(settle()).isTrue();
+        assertThat(topics.entryObstacle(List.of("old"))).isEmpty();
+        topics.enter("old");
+        assertThat(topics.entryObstacle(List.of("old"))).isEqualTo(lagging);
+    }
+
+    @Test
+    void aFrozenLogDoesNotHoldBackACommitThatListsOtherTopics() {
+        log(B).end = 5;
+        log(B).limit = 1;
+        log(B).sparse = true;
+        transact(1, A, OLD);
+        assertThat(settle()).isTrue();
+        assertThat(List.of(stable(A), stable(B))).containsExactly(2L, 0L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aDeletionDoesNotPreventACutForInputFromOutsideIt(int partition) {
+        topics.addOutside("old", 1);
+        process(1, new PartitionName("old", partition), 2, B);
+        log(A).end = 5;
+        assertThat(settle()).isTrue();
+        log(A).start = 3;
+        assertCurrent();
+        assertThat(part(A).startOffset()).isEqualTo(3);
+    }
+
+    @Test
+    void aTopicOfTheStartDoesNotLeaveForAMissingMarker() {
+        send(1, A);
+        prepare(1, A, B);
+        complete(1, A);
+        assertThat(settle()).isTrue();
+        assertThat(cut.topics()).containsKey("b");
+        assertWaits(StatusCode.CUT_WAITS_FOR_COMMITS, "id1");
     }
 }

@@ -1,0 +1,242 @@
+package io.kagami.mirror.cut.coordinator;
+
+import static io.kagami.mirror.MirrorFixture.MIRRORED;
+import static io.kagami.mirror.MirrorFixture.PARTITION;
+import static io.kagami.mirror.MirrorFixture.TOPIC_ID;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.MirrorFixture;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.role.TopicRole;
+import io.kagami.mirror.cut.coordinator.core.ProvenCut;
+import io.kagami.mirror.cut.core.PartitionCut;
+import io.kagami.mirror.ports.FailoverStore;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.codec.PrivateMessages;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A cut at offset 5 is stored. The source hides its internal topics, so no session can start. */
+class CutKeeperTest {
+    private static final TopicRole STOPPED =
+            new TopicRole.Writable(new TopicRole.Stop("m", false, false, false, Set.of(Permit.CONSISTENT)), null);
+
+    private final MirrorFixture fixture = new MirrorFixture();
+    private final MemoryStore store = new MemoryStore();
+    private final StoredCut stored = new StoredCut(fixture.mirror);
+    private BooleanSupplier inUse = () -> false;
+    private final CutKeeper keeper = new CutKeeper(
+            fixture.mirror,
+            fixture.source,
+            fixture.leaders,
+            null,
+            new CutSelection(fixture.mirror, stored, topic -> true),
+            () -> inUse.getAsBoolean(),
+            () -> {});
+
+    @BeforeEach
+    @SuppressWarnings("unchecked") // The port passes its arguments as objects.
+    void start() {
+        fixture.configure("failover.consistent", "true");
+        fixture.failovers.put("load", any -> store.load("m", FailoverStore.Table.CUT));
+        fixture.failovers.put(
+                "write",
+                arguments -> store.write("m", FailoverStore.Table.CUT, (Map<String, ByteBuffer>) arguments[2]));
+        fixture.leader.put("hold", any -> completedFuture(null));
+        storeCut(5);
+    }
+
+    private void storeCut(long endOffset) {
+        List<PartitionCut> partitions = List.of(new PartitionCut(0, endOffset, endOffset, List.of(), List.of(), null));
+        Map<String, List<PartitionCut>> topics =
+                fixture.topics.keySet().stream().collect(Collectors.toMap(name -> name, name -> partitions));
+        CutScope scope = new CutScope(
+                fixture.topics.values().stream().map(CutScope.Topic::of).toList(),
+                NewTopics.NONE,
+                List.of(),
+                List.of());
+        assertThat(fixture.result(stored.replace(
+                        new ProvenCut(0, 0, false, topics, List.of(), Map.of(), Set.of(), null),
+                        scope,
+                        "",
+                        true,
+                        () -> true)))
+                .isTrue();
+    }
+
+    private void run(long ms) {
+        keeper.wake();
+        fixture.loop.run(ms);
+    }
+
+    private void assertObstacle(StatusCode code) {
+        assertThat(keeper.obstacle().map(Notice::code)).contains(code.name());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, false", "1, true"})
+    void aRepairDeletesTheCutOnlyIfThatIncludesRecordsOfTheLog(long endOffset, boolean deleted) {
+        storeCut(endOffset);
+        assertThat(fixture.error(keeper.beforeRepair(PARTITION))).isEqualTo(Errors.NONE);
+        assertThat(stored.isEmpty()).isEqualTo(deleted);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5, false", "4, true"})
+    void paddingDeletesTheCutOnlyIfThatIncludesItsOffset(long offset, boolean deleted) {
+        assertThat(fixture.error(keeper.beforePadding(PARTITION, offset))).isEqualTo(Errors.NONE);
+        assertThat(stored.isEmpty()).isEqualTo(deleted);
+    }
+
+    @Test
+    void nothingChangesTheCutWhileAFailoverUsesIt() {
+        inUse = () -> true;
+        assertThat(fixture.error(keeper.beforeRepair(PARTITION))).isEqualTo(Errors.OPERATION_NOT_ATTEMPTED);
+        assertThat(fixture.error(keeper.forget(fixture.topics.get("t")))).isEqualTo(Errors.OPERATION_NOT_ATTEMPTED);
+        assertThat(stored.topics()).containsOnlyKeys("t");
+        inUse = () -> false;
+        assertThat(fixture.error(keeper.forget(fixture.topics.get("t")))).isEqualTo(Errors.NONE);
+        assertThat(stored.isEmpty()).isTrue();
+    }
+
+    @Test
+    void aTopicOutsideTheCutCanBeMirroredAgainDuringAFailover() {
+        inUse = () -> true;
+        assertThat(fixture.error(keeper.forget(new LocalTopic("other", TOPIC_ID, 1, STOPPED, TOPIC_ID, 1, -1, 0))))
+                .isEqualTo(Errors.NONE);
+        assertThat(stored.topics()).containsOnlyKeys("t");
+    }
+
+    @Test
+    void aDisabledCutIsDeletedOnlyOnceNoFailoverUsesIt() {
+        fixture.configure("failover.consistent", "false");
+        // The failover begins between the round's check and the deletion.
+        AtomicInteger checks = new AtomicInteger();
+        inUse = () -> checks.incrementAndGet() > 1;
+        run(2_000);
+        assertThat(stored.topics()).containsOnlyKeys("t");
+        inUse = () -> false;
+        fixture.loop.run(2_000);
+        assertThat(stored.isEmpty()).isTrue();
+        assertThat(fixture.loop.isIdle()).isTrue();
+    }
+
+    @Test
+    void aForwardedTopicEndsTheCut() {
+        run(1_000);
+        assertThat(stored.isEmpty()).isFalse();
+        fixture.setRole(new TopicRole.Forwarded(MIRRORED, false));
+        run(10_000);
+        assertThat(stored.isEmpty()).isTrue();
+        assertObstacle(StatusCode.CUT_FORWARDED);
+    }
+
+    @Test
+    void theObstacleIsTheLatestCauseAndTheStoredCutOutlastsIt() {
+        fixture.missingFeatures.add(Feature.FAILOVER_OPTIONS);
+        run(0);
+        assertObstacle(StatusCode.CUT_NEEDS_UPGRADE);
+        fixture.missingFeatures.clear();
+        run(1_000);
+        assertObstacle(StatusCode.CUT_TOPIC_HIDDEN);
+        assertThat(keeper.isGone("t")).isFalse();
+        assertThat(stored.topics()).containsOnlyKeys("t");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aUsedCutStaysOnlyForTheTopicsThatTheFailoverHasLeft(boolean divided) {
+        if (divided) {
+            fixture.addTopic("u", 1);
+            storeCut(5);
+        }
+        fixture.setRole(STOPPED);
+        assertThat(fixture.run(stored.update(header -> header.applied("")))).isCompleted();
+        run(0);
+        assertThat(stored.header().map(CutRows.Header::isUsed))
+                .isEqualTo(divided ? Optional.of(false) : Optional.empty());
+    }
+
+    @Test
+    void aCutThatHasNotAdvancedForTheStallTimeIsDeleted() {
+        fixture.configure("failover.consistent.stall.ms", "60000");
+        run(59_000);
+        assertThat(stored.isEmpty()).isFalse();
+        run(20_000);
+        assertThat(stored.isEmpty()).isTrue();
+    }
+
+    private void sourceMirrorsTheTopic(Desired state) {
+        MirrorTopicDescription topic = new MirrorTopicDescription("t", TOPIC_ID, state.name(), List.of(), List.of());
+        MirrorDescription upstream = new MirrorDescription(
+                "upstream",
+                (short) 0,
+                null,
+                "origin",
+                null,
+                null,
+                List.of(topic),
+                List.of(),
+                0,
+                List.of(),
+                null,
+                null,
+                List.of(),
+                List.of());
+        ApiMessage response = PrivateMessages.response(
+                PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
+                new DescribeClusterMirrorsResponse((short) 0, null, "source", List.of(upstream), List.of(), List.of()));
+        // Requests and responses of the private APIs have the same class.
+        fixture.client.on(response.getClass(), request -> response);
+    }
+
+    @Test
+    void aSourceThatMirrorsTheTopicItselfEndsTheCut() {
+        sourceMirrorsTheTopic(Desired.STOPPED);
+        run(20_000);
+        assertThat(stored.isEmpty()).isFalse();
+        sourceMirrorsTheTopic(Desired.MIRRORING);
+        run(20_000);
+        assertThat(stored.isEmpty()).isTrue();
+        assertObstacle(StatusCode.CUT_SOURCE_IS_MIRROR);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTopicThatWasCreatedAfterTheCutLeavesItOnlyAfterAStop(boolean stopped) {
+        CutScope scope = new CutScope(
+                List.of(CutScope.Topic.of(fixture.topics.get("t"))),
+                new NewTopics(List.of(".*"), List.of(), List.of()),
+                List.of(),
+                List.of());
+        ProvenCut cut = new ProvenCut(
+                0, 0, false, Map.of("t", List.of(PartitionCut.EMPTY)), List.of(), Map.of(), Set.of(), null);
+        assertThat(fixture.result(stored.replace(cut, scope, "", true, () -> true)))
+                .isTrue();
+        LocalTopic topic = new LocalTopic("new", TOPIC_ID, 1, stopped ? STOPPED : MIRRORED, TOPIC_ID, 1, -1, 0);
+        assertThat(fixture.error(keeper.forget(topic))).isEqualTo(Errors.NONE);
+        assertThat(stored.isNew(topic)).isEqualTo(!stopped);
+    }
+}
