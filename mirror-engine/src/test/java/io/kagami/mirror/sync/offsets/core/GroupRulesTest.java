@@ -195,4 +195,13 @@ class GroupRulesTest {
         assertThat(GroupRules.hasMoved(synced(source), destination, subscribed, 100))
                 .isEqualTo(moved);
     }
+
+    @Test
+    void aConsumingGroupOfAForwardedTopicRemembersOnlyADecreaseThatItLacks() {
+        assertThat(GroupRules.judgeForwarded(140, synced(150L), 180, true, LOG).after())
+                .isEqualTo(synced(150L));
+        assertThat(GroupRules.judgeForwarded(140, synced(150L), 140, true, LOG).after())
+                .isEqualTo(synced(140L));
+        assertThat(GroupRules.judgeForwarded(140, null, 180, true, LOG).after()).isEqualTo(synced(140L));
+    }
 }
