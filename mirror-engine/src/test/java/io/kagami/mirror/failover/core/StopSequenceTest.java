@@ -128,4 +128,11 @@ class StopSequenceTest {
         assertThat(s.epochRaised(new At(100, 100, 7, 19)).epoch()).isEqualTo(19);
         assertThat(s.epochRaised(new At(102, 102, 18, 25)).epoch()).isEqualTo(18);
     }
+
+    @Test
+    void laterRecordsInTheMirroredEpochAreNotTakenForMarkers() {
+        At longer = new At(102, 102, 7, 17);
+        assertThat(at(Step.EPOCH).epochFor(longer, 7)).isEqualTo(1_017);
+        assertThat(at(Step.EPOCH).epochRaised(longer).epoch()).isEqualTo(17);
+    }
 }

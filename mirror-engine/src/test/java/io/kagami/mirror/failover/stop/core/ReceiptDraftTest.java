@@ -183,4 +183,18 @@ class ReceiptDraftTest {
                 .endsWith(new PartitionReceipt(1, -1, 8, -1, 8, 8, 0, 0, 0, 0, false, List.of(), null, LeftOut.NONE));
         assertThat(receipt.maySkip()).containsExactly(StatusCode.HANDOVER_OFFSETS_DIFFER.name());
     }
+
+    @Test
+    void aPartitionWithoutAStoredPositionHasNoOffsetGap() {
+        OffsetGap gap = new OffsetGap(0, 1_000, false);
+        StopReport unknown = new StopReport(Statuses.id("t"), null, null, null, StopReport.Before.UNKNOWN);
+        assertThat(Stream.of(report(STOP_ID, NOW_MS, 60, -1), unknown))
+                .extracting(report ->
+                        draft().ofStop(topic(Permit.OFFSET_GAP), NOW_MS, partition(report, null, gap, null), null, null)
+                                        .partitions()
+                                        .get(0)
+                                        .offsetGap()
+                                != null)
+                .containsExactly(true, false);
+    }
 }

@@ -165,4 +165,21 @@ class HandoverStateTest {
         assertThat(interruption(topics(Stage.PUSHING), TIMEOUT_MS - 1)).isEmpty();
         assertThat(interruption(topics(Stage.PUSHING), TIMEOUT_MS)).isPresent();
     }
+
+    @Test
+    void aFailedStepBeforeARevertReturnsToTheObservation() {
+        observe(Stage.PUSHING, statuses(10, 10, -1), 0, Step.CLOSE);
+        assertThat(state.afterFailure("no quorum"))
+                .extracting(HandoverState::step, HandoverState::waitingFor)
+                .containsExactly(Step.OBSERVE, StatusCode.HANDOVER_RETRYING.of("no quorum"));
+    }
+
+    @Test
+    void nothingInterruptsAHandoverThatIsFinishingOrHasEnded() {
+        assertThat(interruption(topics(Stage.PUSHING, true), 0)).isPresent();
+        observe(Stage.HANDED_OVER, List.of(), 0, Step.FINISH);
+        assertThat(interruption(topics(Stage.PUSHING, true), 0)).isEmpty();
+        state = state.afterFinishing(0, 0);
+        assertThat(interruption(topics(Stage.PUSHING, true), 0)).isEmpty();
+    }
 }
