@@ -114,7 +114,10 @@ public final class BatchComparison {
         replicaAt = skipBelow(replica, from);
         Difference difference = null;
         while (difference == null && (has(source, sourceAt, to) || has(replica, replicaAt, to))) {
-            if (!has(replica, replicaAt, to)) {
+            // A compressed message of format 0 or 1 that ends beyond the range may begin inside it.
+            if (compacted && isLegacy(source, sourceAt) && isLegacy(replica, replicaAt)) {
+                difference = compareNext();
+            } else if (!has(replica, replicaAt, to)) {
                 difference = onlyOnSource();
             } else if (!has(source, sourceAt, to)) {
                 difference = onlyOnReplica();
@@ -137,6 +140,10 @@ public final class BatchComparison {
         return at < batches.limit() && BatchHeader.baseOffset(batches, at) < to;
     }
 
+    private static boolean isLegacy(ByteBuffer batches, int at) {
+        return at < batches.limit() && BatchHeader.magic(batches, at) < 2;
+    }
+
     private Difference compareNext() {
         int size = BatchHeader.sizeInBytes(source, sourceAt);
         if ((sourceAt == replicaAt && sourceAt + size <= equalBytes)
@@ -155,8 +162,7 @@ public final class BatchComparison {
         }
         // A compressed message of format 0 or 1 does not tell its first offset, so it may overlap although its header
         // says otherwise.
-        boolean legacy =
-                compacted && (BatchHeader.magic(source, sourceAt) < 2 || BatchHeader.magic(replica, replicaAt) < 2);
+        boolean legacy = compacted && (isLegacy(source, sourceAt) || isLegacy(replica, replicaAt));
         if (!legacy && BatchHeader.lastOffset(source, sourceAt) < BatchHeader.baseOffset(replica, replicaAt)) {
             return onlyOnSource();
         }
@@ -243,7 +249,7 @@ public final class BatchComparison {
 
     /** The batches of formats 0 and 1 change their bounds in a compaction, so their records are not followed. */
     private void lacks(long first, long last) {
-        if (lacking.size() < LACKING_MAX && BatchHeader.magic(source, sourceAt) >= 2) {
+        if (lacking.size() < LACKING_MAX && !isLegacy(source, sourceAt)) {
             lacking.put(first, last);
         }
     }

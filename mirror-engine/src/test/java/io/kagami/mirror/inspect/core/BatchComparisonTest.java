@@ -175,6 +175,22 @@ class BatchComparisonTest {
         assertThat(firstDifference(log("0 1|3'"), log("0 1 2 3"), true)).contains(3L);
     }
 
+    @Test
+    void aLegacyMessageThatEndsBeyondTheRangeIsComparedWithinIt() {
+        assertThat(compare(legacy("0", "1", "2"), legacy("1"), 0, 2, true).difference())
+                .isEmpty();
+        assertThat(compare(legacy("0", "1", "2"), legacy("1'"), 0, 2, true)
+                        .difference()
+                        .map(Difference::offset))
+                .contains(1L);
+        assertThat(compare(legacy("1'"), legacy("0", "1", "2"), 0, 2, true)
+                        .difference()
+                        .map(Difference::offset))
+                .contains(1L);
+        assertThat(compare(legacy("0", "1"), legacy("2", "3"), 0, 2, true).difference())
+                .isEmpty();
+    }
+
     private static BatchBuilder writtenBy(long producerId, int sequence) {
         return new BatchBuilder(Codec.NONE)
                 .producer(producerId, (short) 0, sequence)
