@@ -187,7 +187,7 @@ public final class KagamiProcess implements AutoCloseable {
                         .put(
                                 "KAGAMI_JVM_OPTS",
                                 LEAK_DETECTION + "-XX:MaxDirectMemorySize=256m " + FIRST_COMPILER + jvmOptions + " "
-                                        + failpointOption + " " + archiveOptions() + " " + System.getProperty("coverage.jvm", ""));
+                                        + failpointOption + " " + archiveOptions());
             }
             process = builder.start();
             Process started = process;
@@ -198,6 +198,11 @@ public final class KagamiProcess implements AutoCloseable {
     }
 
     private String archiveOptions() throws IOException {
+        // A JVM with an agent cannot create an archive.
+        String agent = System.getProperty("coverage.jvm", "");
+        if (!agent.isEmpty()) {
+            return agent;
+        }
         if (archiveToCreate != null) {
             return "-XX:ArchiveClassesAtExit=" + archiveToCreate + " " + ServerArchive.QUIET;
         }
