@@ -10,6 +10,8 @@ import io.kagami.log.clean.Keyed;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.clean.PlainRewriter;
 import io.kagami.log.core.BatchHeader;
+import io.kagami.log.disk.DiskFile;
+import io.kagami.log.disk.FileDisk;
 import io.kagami.log.repair.Donor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -19,6 +21,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -596,5 +601,393 @@ class LogRepairTest {
                 assertThat(CompactedView.batches(recovered.view())).isEqualTo(CompactedView.batches(intact.view()));
             }
         }
+    }
+
+    private static DamagedRange lost(long from, long to) {
+        return DamagedRange.pending(from, to).in(State.LOST);
+    }
+
+    /** Placeholders replace the batches, so that no later patch can be proven by the segment's checksum. */
+    private static void makePending(RepairedLog replica, int... offsets) throws Exception {
+        for (int offset : offsets) {
+            replica.flip(offset, RECORD);
+        }
+        assertThat(replica.scrub()).isTrue();
+        assertThat(replica.repair(RepairedLog.DOWN).obstacle()).isPresent();
+    }
+
+    private static void assertSameBatches(RepairedLog repaired, RepairedLog intact) throws IOException {
+        assertThat(repaired.view().damage()).isEmpty();
+        assertThat(CompactedView.batches(repaired.view())).isEqualTo(CompactedView.batches(intact.view()));
+    }
+
+    /** It has 28 batches, less the value at offset 0 and its tombstone at 9. */
+    private RepairedLog withoutTombstone() throws Exception {
+        RepairedLog replica = replica(COMPACTED, 0);
+        compact(replica, 2_000);
+        append(replica, 8, 0);
+        compact(replica, 9_000);
+        return replica;
+    }
+
+    /** Its batches from offset 4 on begin with these. */
+    private RepairedLog replicaWith(Keyed... batches) {
+        RepairedLog replica = new RepairedLog(temp.resolve("replica" + replicas.size()), PLAIN);
+        replicas.add(replica);
+        append(replica, 4, 0);
+        for (Keyed batch : batches) {
+            replica.log().append(batch.build(), 0);
+        }
+        append(replica, 16 - batches.length, 0);
+        return replica;
+    }
+
+    private static Keyed otherValue() {
+        return Keyed.batch().put("k4", "y".repeat(100));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void validBatchesWithAnotherChecksumAreReportedOnlyIfNoCopyMayFollow(boolean copyExists) throws Exception {
+        RepairedLog damaged = replica(PLAIN, 0);
+        Files.write(
+                damaged.files(".*[.]log").get(1),
+                Files.readAllBytes(replicaWith(otherValue()).files(".*[.]log").get(1)));
+        assertThat(damaged.scrub()).isTrue();
+        assertThat(damaged.repair(RepairedLog.DOWN).obstacle()).isPresent();
+        assertThat(damaged.view().damage()).isEmpty();
+        assertThat(damaged.integrity().suspects()).containsExactly(DamagedRange.pending(4, 8));
+        if (copyExists) {
+            RepairedLog intact = replica(PLAIN, 0);
+            assertThat(damaged.repair(intact).repairedSegments()).isOne();
+            assertSameBatches(damaged, intact);
+        } else {
+            assertThat(damaged.repair().repairedSegments()).isZero();
+            assertThat(damaged.view().damage()).containsExactly(lost(4, 8));
+        }
+    }
+
+    @Test
+    void separateHolesStaySeparateAndADeletedOneIsNoLoss() throws Exception {
+        RepairedLog damaged = replica(PLAIN, 0);
+        for (int offset : new int[] {0, 3, 5, 7}) {
+            damaged.flip(offset, RECORD);
+        }
+        damaged.log().advanceStart(2);
+        damaged.scrub();
+        damaged.repair();
+        assertThat(damaged.view().damage()).containsExactly(lost(3, 4), lost(5, 6), lost(7, 8));
+    }
+
+    @Test
+    void newDamageBesideAPendingRangeIsRepairedWithIt() throws Exception {
+        RepairedLog intact = replica(PLAIN, 0);
+        RepairedLog damaged = replica(PLAIN, 0);
+        makePending(damaged, 5);
+        damaged.flip(7, RECORD);
+        damaged.scrub();
+        assertThat(damaged.repair(intact).repairedSegments()).isOne();
+        assertSameBatches(damaged, intact);
+    }
+
+    @Test
+    void aCopyWithOtherBatchBoundariesFillsNothing() throws Exception {
+        RepairedLog damaged = replica(PLAIN, 0);
+        makePending(damaged, 5);
+        Donor overlapping = (from, to) ->
+                from > 6 ? Donor.Chunk.NONE : new Donor.Chunk(5, TestBatches.batch(5, 0, 2), 7, 7, Removals.NONE);
+        damaged.repair(RepairedLog.DOWN, overlapping);
+        assertThat(damaged.view().damage()).containsExactly(DamagedRange.pending(5, 6));
+        damaged.repair(overlapping);
+        assertThat(damaged.view().damage()).containsExactly(lost(5, 6));
+    }
+
+    @Test
+    void aPendingRangeKeepsWaitingWhileOnlyAPartOfItIsOffered() throws Exception {
+        Donor source = asSource(aheadWithout(1, 4, 6));
+        RepairedLog damaged = replica(COMPACTED, 0);
+        makePending(damaged, 4, 5, 6, 7);
+        assertThat(damaged.repair(RepairedLog.DOWN, source).repairedSegments()).isZero();
+        assertThat(damaged.view().damage()).containsExactly(DamagedRange.pending(4, 8));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"equal", "empty", "torn", "corrupt"})
+    void onlyAValidBatchOfTheSourceCanContradictAnIntactOne(String first) throws Exception {
+        RepairedLog intact = replica(PLAIN, 0);
+        RepairedLog damaged = replica(PLAIN, 0);
+        makePending(damaged, 5);
+        Donor source = (from, to) -> {
+            Donor.Chunk chunk = intact.read(from, to);
+            ByteBuffer batches = TestBatches.join(chunk.batches());
+            if (from == 4) {
+                switch (first) {
+                    case "empty" -> batches.limit(0);
+                    case "torn" -> batches.limit(RECORD);
+                    case "corrupt" -> batches.put(RECORD, (byte) 9);
+                    default -> {}
+                }
+            }
+            return new Donor.Chunk(0, batches, 20, 20, new Removals(Long.MAX_VALUE, 0));
+        };
+        assertThat(damaged.repair(new Audited(source)).repairedSegments()).isOne();
+        assertSameBatches(damaged, intact);
+    }
+
+    @Test
+    void aSourceThatCannotBeAuditedIsAwaited() throws Exception {
+        RepairedLog damaged = replica(PLAIN, 0);
+        damaged.flip(5, RECORD);
+        damaged.scrub();
+        assertThat(damaged.repair(new Audited(RepairedLog.DOWN)).obstacle()).isPresent();
+        assertThat(damaged.view().damage()).containsExactly(DamagedRange.pending(5, 6));
+    }
+
+    @Test
+    void aPatchAboveAllRemovedTombstonesIsNoLoss() throws Exception {
+        RepairedLog damaged = withoutTombstone();
+        RepairedLog dirty = replica(COMPACTED, 0);
+        dirty.log().advanceStart(17);
+        makePending(damaged, 17);
+        assertThat(damaged.repair(dirty).repairedSegments()).isOne();
+        assertThat(damaged.view().damage()).isEmpty();
+        assertThat(offsets(damaged)).hasSize(26).contains(17L);
+    }
+
+    @Test
+    void aLogThatWasCompactedEarlierStillAcceptsTheGapsOfACopy() throws Exception {
+        RepairedLog intact = withoutTombstone();
+        RepairedLog damaged = withoutTombstone();
+        damaged.log().reconfigure(PLAIN);
+        makePending(damaged, 1);
+        damaged.repair(intact);
+        assertSameBatches(damaged, intact);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aPatchBelowTheLeadersRemovedTombstonesIsReportedWhateverTheCleanupPolicy(boolean removed) throws Exception {
+        RepairedLog damaged = replica(PLAIN, 0);
+        assertThat(damaged.log().appendReplicated(0, TestBatches.batch(20, 0, 1), removed ? 21 : -1))
+                .isPresent();
+        makePending(damaged, 5);
+        damaged.repair(replica(PLAIN, 0));
+        assertThat(damaged.view().damage()).isEqualTo(removed ? List.of(lost(5, 6)) : List.of());
+    }
+
+    @Test
+    void aCopyThatIsCompactedDuringTheRepairIsNotInstalled() throws Exception {
+        RepairedLog intact = replica(COMPACTED, 0);
+        RepairedLog damaged = replica(COMPACTED, 0);
+        makePending(damaged, 5);
+        Donor compacting =
+                (from, to) -> new Donor.Chunk(0, intact.read(from, to).batches(), 20, 20, new Removals(0, from));
+        assertThat(damaged.repair(compacting).obstacle()).isPresent();
+        assertThat(damaged.view().damage()).containsExactly(DamagedRange.pending(5, 6));
+        damaged.repair(intact);
+        assertSameBatches(damaged, intact);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aLogWithEvictedRecordsAdoptsNoRemovalOfATombstone(boolean alreadyRemoved) throws Exception {
+        RepairedLog donor = withoutTombstone();
+        RepairedLog damaged = alreadyRemoved ? withoutTombstone() : replica(COMPACTED, 0);
+        damaged.log().reconfigure(PLAIN);
+        damaged.log().evictBelow(4);
+        damaged.log().reconfigure(COMPACTED);
+        makePending(damaged, 5);
+        assertThat(damaged.repair(donor).repairedSegments()).isOne();
+        assertThat(damaged.view().damage()).isEmpty();
+        assertThat(damaged.view().localStartOffset()).isEqualTo(4);
+        assertThat(BatchHeader.baseOffset(damaged.read(9, 20).batches(), 0)).isEqualTo(alreadyRemoved ? 10 : 9);
+    }
+
+    @Test
+    void aTruncationBetweenAnyTwoStepsOfARepairIsNotUndone() throws Exception {
+        RepairedLog earlier = replica(PLAIN, 0);
+        RepairedLog later = replica(PLAIN, 0);
+        rewriteFrom(later, 2);
+        for (int step = 0; ; step++) {
+            RepairedLog damaged = replica(PLAIN, 0);
+            makePending(damaged, 5);
+            AtomicInteger left = new AtomicInteger(step);
+            Executor writer = task -> {
+                if (left.getAndDecrement() == 0) {
+                    rewriteFrom(damaged, 2);
+                }
+                task.run();
+            };
+            damaged.integrity().repair(() -> List.of(earlier), Pace.UNLIMITED, writer);
+            assertSameBatches(damaged, left.get() < 0 ? later : earlier);
+            if (left.get() >= 0) {
+                assertThat(step).isGreaterThan(3);
+                return;
+            }
+        }
+    }
+
+    private static void rewriteFrom(RepairedLog replica, long offset) {
+        replica.log().truncateTo(offset);
+        append(replica, 8, 1);
+    }
+
+    @Test
+    void aSegmentThatIsDeletedDuringItsRepairDoesNotReturn() throws Exception {
+        RepairedLog intact = replica(PLAIN, 0);
+        RepairedLog damaged = replica(PLAIN, 0);
+        damaged.flip(5, RECORD);
+        damaged.scrub();
+        Donor slow = (from, to) -> {
+            damaged.log().deleteBelow(8);
+            return intact.read(from, to);
+        };
+        assertThat(damaged.repair(slow).repairedSegments()).isZero();
+        assertThat(damaged.files(".*[.]log")).hasSize(3);
+        assertThat(offsets(damaged)).hasSize(12).startsWith(8L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aRemovedPartitionDirectoryIsRestoredOnlyInAMountedLogDirectory(boolean mounted) throws Exception {
+        RepairedLog intact = replica(PLAIN, 0);
+        RepairedLog damaged = replica(PLAIN, 0);
+        Path directory = damaged.files(".*[.]log").get(0).getParent();
+        damaged.log().force();
+        for (Path file : new FileDisk().list(directory)) {
+            Files.delete(file);
+        }
+        Files.delete(directory);
+        if (!mounted) {
+            Files.delete(directory.resolveSibling(DirectoryLock.FILE));
+        }
+        for (long offset = 0; offset < 20; offset += 4) {
+            damaged.integrity().suspect(offset);
+        }
+        assertThat(damaged.repair(intact).repairedSegments()).isEqualTo(mounted ? 5 : 0);
+        assertThat(Files.exists(directory)).isEqualTo(mounted);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"batch", "index", "lost"})
+    void theReplayOfAnOpenTransactionPassesOnLaterDamage(String later) throws Exception {
+        RepairedLog intact = replicaWith(otherValue().producer(7, 0, 0).transactional());
+        RepairedLog damaged = replicaWith(otherValue().producer(7, 0, 0).transactional());
+        if (later.equals("lost")) {
+            makePending(damaged, 13);
+        } else if (later.equals("batch")) {
+            damaged.flip(13, RECORD);
+        } else {
+            RepairedLog.flip(damaged.files(".*12[.]index").get(0), 3, 0);
+        }
+        damaged.flip(4, RECORD);
+        damaged.integrity().requestVerification(4);
+        damaged.repair(intact);
+        assertThat(damaged.scrub()).isFalse();
+        assertSameBatches(damaged, intact);
+        assertThat(damaged.view().lastStableOffset()).isEqualTo(4);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 1", "1, 0"})
+    void aRestoredBatchCorrectsTheProducerStateOfLaterSegments(int epoch, int sequence) throws Exception {
+        RepairedLog intact =
+                replicaWith(otherValue().producer(7, 0, 0), otherValue().producer(7, epoch, sequence));
+        RepairedLog damaged = replicaWith(otherValue().producer(7, 0, 0), otherValue());
+        makePending(damaged, 5);
+        damaged.repair(intact);
+        assertThat(damaged.log().producers().entry(7).epoch()).isEqualTo((short) epoch);
+        assertThat(damaged.log().producers().entry(7).lastSequence()).isEqualTo(sequence);
+    }
+
+    @Test
+    void aRestoredMarkerEndsTheTransactionThatLaterSnapshotsHaveOpen() throws Exception {
+        RepairedLog damaged = replicaWith(otherValue().producer(7, 0, 0).transactional());
+        makePending(damaged, 5);
+        assertThat(damaged.view().lastStableOffset()).isEqualTo(4);
+        damaged.repair((from, to) -> from > 5
+                ? Donor.Chunk.NONE
+                : new Donor.Chunk(5, Keyed.marker(5, 0, 1_000, 7, 0, 1), 6, 6, Removals.NONE));
+        assertThat(damaged.view().lastStableOffset()).isEqualTo(20);
+    }
+
+    @Test
+    void withoutSnapshotsAnEarlierDamagedSegmentIsRepairedFirst() throws Exception {
+        RepairedLog intact = replica(PLAIN, 0);
+        RepairedLog damaged = replica(PLAIN, 0);
+        damaged.log().force();
+        damaged.integrity().snapshots().removeAbove(-1);
+        damaged.flip(9, RECORD - 10);
+        damaged.flip(1, LENGTH);
+        damaged.integrity().requestVerification(9);
+        assertThat(damaged.repair(intact).repairedSegments()).isZero();
+        assertThat(damaged.repair(intact).repairedSegments()).isEqualTo(2);
+        assertSameBatches(damaged, intact);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void bytesThatCannotBeReadAreReplacedOnlyByAWholeCopy(boolean copyExists) throws Exception {
+        AtomicBoolean failing = new AtomicBoolean();
+        RepairedLog damaged = new RepairedLog(
+                new ForwardingDisk() {
+                    @Override
+                    public DiskFile openReadOnly(Path file, boolean uncached) throws IOException {
+                        return new ForwardingFile(super.openReadOnly(file, false)) {
+                            @Override
+                            public int read(ByteBuffer target, long position) throws IOException {
+                                if (failing.get() && file.toString().endsWith("04.log")) {
+                                    throw new IOException("Input/output error");
+                                }
+                                return super.read(target, position);
+                            }
+                        };
+                    }
+                },
+                temp.resolve("damaged"),
+                PLAIN);
+        replicas.add(damaged);
+        append(damaged, 20, 0);
+        RepairedLog intact = replica(PLAIN, 0);
+        RepairedLog first = replica(PLAIN, 0);
+        first.log().truncateTo(6);
+        intact.log().advanceStart(copyExists ? 6 : 7);
+        failing.set(true);
+        damaged.integrity().requestVerification(4);
+        assertThat(damaged.repair(first, intact).repairedSegments()).isEqualTo(copyExists ? 1 : 0);
+        failing.set(false);
+        damaged.repair();
+        assertSameBatches(damaged, replica(PLAIN, 0));
+    }
+
+    @Test
+    void aCopyThatReturnsDuringTheRepairAndRestoresTheChecksumLeavesNoLoss() throws Exception {
+        RepairedLog intact = replica(PLAIN, 0);
+        RepairedLog damaged = replica(PLAIN, 0);
+        intact.log().advanceStart(5);
+        damaged.flip(5, RECORD);
+        damaged.scrub();
+        AtomicBoolean returned = new AtomicBoolean();
+        damaged.repair(
+                (from, to) -> returned.getAndSet(true) ? intact.read(from, to) : RepairedLog.DOWN.read(from, to));
+        assertSameBatches(damaged, replica(PLAIN, 0));
+    }
+
+    @Test
+    void messagesWithoutALeaderEpochGainNoneInARepair() throws Exception {
+        List<RepairedLog> legacy = List.of(
+                new RepairedLog(temp.resolve("intact"), PLAIN), new RepairedLog(temp.resolve("damaged"), PLAIN));
+        replicas.addAll(legacy);
+        for (int offset = 0; offset < 12; offset++) {
+            for (RepairedLog replica : legacy) {
+                replica.log().appendMirrored(TestBatches.message(1, offset, 1_000, 0, 120));
+            }
+        }
+        RepairedLog damaged = legacy.get(1);
+        damaged.flip(5, RECORD);
+        damaged.scrub();
+        assertThat(damaged.repair(legacy.get(0)).repairedSegments()).isOne();
+        assertThat(damaged.view().lastEpoch()).isEqualTo(-1);
+        assertThat(damaged.scrub()).isFalse();
     }
 }

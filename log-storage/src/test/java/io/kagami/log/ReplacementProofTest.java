@@ -155,4 +155,22 @@ class ReplacementProofTest {
         keep(TestBatches.batch().offset(next).lastOffsetDelta(lastDelta).build());
         assertThat(proof.objection().isPresent()).isEqualTo(refused);
     }
+
+    @Test
+    void aRecordWithoutAKeyNeedsNoReplacement() throws IOException {
+        proof.onIntact(value(0, null), NOTHING);
+        assertProven(true);
+    }
+
+    @Test
+    void oneCommittedRecordReplacesAllDroppedValuesOfItsKeyBelowIt() throws IOException {
+        lastStableOffset = 0;
+        proof.onIntact(value(0, "a"), NOTHING);
+        proof.onIntact(value(2, "a"), NOTHING);
+        lastStableOffset = 100;
+        keep(value(2, "a"));
+        assertProven(false);
+        keep(value(3, "a"));
+        assertProven(true);
+    }
 }

@@ -55,6 +55,7 @@ class LostOutcomesTest {
             1 | 2 | | | 0 | UNKNOWN
             1 | 2 | | 5 | 0 |
             1 | 2 | | 15 | 4 | COMMITTED
+            1 | 2 | | 15 | 6 | COMMITTED
             1 | 2 | | 15 | 5 | UNKNOWN
             | | 1 | 21 | 0 | UNKNOWN
             """)

@@ -181,4 +181,24 @@ class RefillTest {
         assertThat(warned).containsExactly(supplier);
         assertThat(pacedBytes).isEqualTo(batch("10-16").remaining());
     }
+
+    private static Donor always(ByteBuffer... batches) {
+        return (from, to) -> new Donor.Chunk(0, TestBatches.join(batches), 16, COMMITTED_END, REMOVALS);
+    }
+
+    @Test
+    void aDonorThatRespondsWithEarlierOrCorruptBatchesOffersNothing() throws Exception {
+        assertThat(refill(0, always(batch("8-10"))).offersAnyOf(10, 16)).isFalse();
+        assertThat(refill(0, always(batch("10-16").put(70, (byte) 9))).offersAnyOf(10, 16))
+                .isFalse();
+        assertThat(copy(refill(0, always(batch("10-12"))))).isEqualTo("12 (12-16)");
+    }
+
+    @Test
+    void anUncompressedLegacyMessageHasNoGap() throws Exception {
+        Refill refill = refill(0, always(TestBatches.message(1, 10, 1, 0, 10), batch("11-16")))
+                .with((donor, chunk) -> false);
+        assertThat(copy(refill)).isEqualTo("11 16");
+        assertThat(refill.incomplete()).isEmpty();
+    }
 }
