@@ -40,7 +40,9 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -57,7 +59,7 @@ public final class RecordVerifier implements AutoCloseable {
 
     private final Cluster cluster;
     private final NodeCalls calls;
-    private final Inspections inspections;
+    private final Sources sources;
     private final VerifyLoop loop = new VerifyLoop();
     private final LocalReplicas local;
     private final Semaphore steps = new Semaphore(STEPS_AT_ONCE);
@@ -69,10 +71,28 @@ public final class RecordVerifier implements AutoCloseable {
     private record Step(
             VerifyMirrorRecordsRequest request, Range range, Chunk source, long sourceEnd, boolean compacted) {}
 
+    /** What a verification needs of the other cluster. The first argument of the first two is the mirror's name. */
+    record Sources(
+            BiFunction<String, String, CompletionStage<Boolean>> isCompacted,
+            BiFunction<String, Range, CompletionStage<RangeReader.Batches>> read,
+            BiFunction<VerifyMirrorRecordsRequest, Uuid, CompletionStage<VerifyMirrorRecordsResponse>> verifyPushed) {}
+
     public RecordVerifier(Cluster cluster, Partitions partitions, NodeCalls calls, Inspections inspections) {
+        this(
+                cluster,
+                partitions,
+                calls,
+                new Sources(
+                        inspections::isCompacted,
+                        (mirror, range) -> inspections.readSource(
+                                mirror, range.topic(), range.partition(), range.from(), range.bytes()),
+                        inspections::verifyPushed));
+    }
+
+    RecordVerifier(Cluster cluster, Partitions partitions, NodeCalls calls, Sources sources) {
         this.cluster = cluster;
         this.calls = calls;
-        this.inspections = inspections;
+        this.sources = sources;
         this.local = new LocalReplicas(partitions, loop);
         calls.serve(ReplicaLogs.class, key -> local);
     }
@@ -95,7 +115,7 @@ public final class RecordVerifier implements AutoCloseable {
             throw new Refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "the partition's leader has changed");
         }
         if (topic.role().isPushedBy(request.mirror())) {
-            return inspections.verifyPushed(request, topic.id());
+            return sources.verifyPushed().apply(request, topic.id());
         }
         List<Integer> brokers =
                 new ArrayList<>(partition.replicas().isEmpty() ? List.of(cluster.nodeId()) : partition.replicas());
@@ -109,14 +129,14 @@ public final class RecordVerifier implements AutoCloseable {
                 request.fromOffset(),
                 request.toOffset(),
                 Math.min(request.maxBytes(), CHUNK_BYTES_MAX));
-        CompletionStage<Boolean> compaction = inspections.isCompacted(request.mirror(), topic.name());
+        CompletionStage<Boolean> compaction = sources.isCompacted().apply(request.mirror(), topic.name());
         if (!steps.tryAcquire()) {
             throw new Refused(
                     Errors.THROTTLING_QUOTA_EXCEEDED.code(), "other verifications keep the partition's leader busy");
         }
         return compaction
-                .thenCompose(compacted -> inspections
-                        .readSource(request.mirror(), range.topic(), range.partition(), range.from(), range.bytes())
+                .thenCompose(compacted -> sources.read()
+                        .apply(request.mirror(), range)
                         .thenCompose(source -> CompletableFuture.completedFuture(source)
                                 .thenComposeAsync(
                                         fetched -> onSource(

@@ -1,5 +1,6 @@
 package io.kagami.broker.mirror.verify;
 
+import static io.kagami.broker.Fakes.fake;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,7 +17,6 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import java.io.IOException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Map;
@@ -30,11 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 class LocalReplicasTest {
     private static final Uuid ID = new Uuid(1, 2);
-
-    private static <T> T fake(Class<T> type, Map<String, Object> results) {
-        return type.cast(Proxy.newProxyInstance(
-                type.getClassLoader(), new Class<?>[] {type}, (self, method, args) -> results.get(method.getName())));
-    }
 
     private static Range from(long offset) {
         return new Range("t", ID, 0, offset, 4, 1000);
