@@ -2,6 +2,7 @@ package io.kagami.broker.group.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.group.core.classic.GroupPhase;
 import io.kagami.broker.group.core.classic.Outcome;
 import io.kagami.broker.group.core.offsets.OffsetMoves;
 import io.kagami.broker.group.core.offsets.OffsetRetention;
@@ -15,10 +16,15 @@ import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerProtocolSubscription;
+import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
+import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.junit.jupiter.api.Test;
@@ -295,6 +301,137 @@ class OffsetRulesTest {
         driver.askSync("g", member, driver.generation("g"), member);
         assertThat(driver.shard.subscribed("g", TOPICS)).containsExactly("u");
         expireAfter(driver.limits.offsetsRetentionMs());
+        assertThat(positions("g")).isEmpty();
+    }
+
+    /** The error of the group, or else of the partition. */
+    private Errors deleteOffset(String group, String topic) {
+        OffsetDeleteRequestData request = new OffsetDeleteRequestData().setGroupId(group);
+        request.topics()
+                .add(new OffsetDeleteRequestData.OffsetDeleteRequestTopic()
+                        .setName(topic)
+                        .setPartitions(List.of(new OffsetDeleteRequestData.OffsetDeleteRequestPartition())));
+        OffsetDeleteResponseData response = driver.ask(
+                OffsetDeleteResponseData.class, (shard, token, nowMs) -> shard.onDeleteOffsets(token, request, nowMs));
+        return Errors.forCode(
+                response.errorCode() != 0
+                        ? response.errorCode()
+                        : response.topics().find(topic).partitions().find(0).errorCode());
+    }
+
+    private Errors deleteGroup(String group) {
+        return Errors.forCode(driver.ask(
+                        DeletableGroupResult.class, (shard, token, nowMs) -> shard.onDeleteGroup(token, group, nowMs))
+                .errorCode());
+    }
+
+    /** Its only member subscribes to u, if the group has the protocol type of consumers. */
+    private String joinClassicGroup(String protocolType) {
+        var join = ShardDriver.join("g", "").setProtocolType(protocolType);
+        join.protocols()
+                .find("range")
+                .setMetadata(MessageUtil.toVersionPrefixedBytes(
+                        (short) 0, new ConsumerProtocolSubscription().setTopics(List.of("u"))));
+        long token = driver.sendJoin(join, 3);
+        driver.untilJoined("g");
+        String member = driver.answer(JoinGroupResponseData.class, token).memberId();
+        var sync =
+                new SyncGroupRequestData().setGroupId("g").setMemberId(member).setGenerationId(driver.generation("g"));
+        driver.send((shard, id, nowMs) -> shard.onSync(id, sync, nowMs));
+        assertThat(driver.phase("g")).isEqualTo(GroupPhase.STABLE);
+        return member;
+    }
+
+    @Test
+    void aConsumerGroupRefusesOnlyTheDeletionOfOffsetsThatItReads() {
+        joinConsumerGroup();
+        assertThat(deleteOffset("g", "u")).isEqualTo(Errors.NONE);
+        sync("g", consumer(1));
+        assertThat(deleteOffset("g", "t")).isEqualTo(Errors.GROUP_SUBSCRIBED_TO_TOPIC);
+        assertThat(positions("g")).hasSize(1);
+        leaveConsumerGroup();
+        assertThat(deleteOffset("g", "t")).isEqualTo(Errors.NONE);
+        assertThat(positions("g")).isEmpty();
+    }
+
+    @Test
+    void aClassicGroupWithUnreadableSubscriptionsKeepsAllOffsets() {
+        sync("g", consumer(1));
+        driver.stable("g", 1);
+        assertThat(deleteOffset("g", "t")).isEqualTo(Errors.GROUP_SUBSCRIBED_TO_TOPIC);
+        assertThat(positions("g")).hasSize(1);
+    }
+
+    @Test
+    void aGroupOfAnotherProtocolTypeKeepsAllOffsetsWhileItHasMembers() {
+        sync("g", consumer(1));
+        String member = joinClassicGroup("connect");
+        assertThat(deleteOffset("g", "t")).isEqualTo(Errors.NON_EMPTY_GROUP);
+        expireAfter(driver.limits.offsetsRetentionMs());
+        assertThat(positions("g")).hasSize(1);
+        assertThat(driver.leave("g", member, null).errorCode()).isZero();
+        assertThat(deleteOffset("g", "t")).isEqualTo(Errors.NONE);
+        assertThat(positions("g")).isEmpty();
+    }
+
+    @Test
+    void aShareGroupTakesNoCommitAndIsDeletedOnlyWithoutMembers() {
+        beatAsShareMember("queue", 0);
+        assertThat(driver.askCommit(ShardDriver.commit("queue", "", -1, 1), 9)).isEqualTo(Errors.GROUP_ID_NOT_FOUND);
+        assertThat(deleteGroup("queue")).isEqualTo(Errors.NON_EMPTY_GROUP);
+        beatAsShareMember("queue", -1);
+        assertThat(deleteGroup("queue")).isEqualTo(Errors.NONE);
+        assertThat(deleteGroup("queue")).isEqualTo(Errors.GROUP_ID_NOT_FOUND);
+    }
+
+    @Test
+    void aMirrorCreatesAShareGroupOnlyWithOffsetsAndRoom() {
+        driver.send((shard, token, nowMs) ->
+                shard.onMirrorCommit(token, new OffsetCommitRequestData().setGroupId("queue"), true, nowMs));
+        driver.allowance = (bytes, existing) -> false;
+        assertThat(sync("queue", share(5))).isEqualTo(Errors.POLICY_VIOLATION);
+        assertThat(driver.shard.has("queue")).isFalse();
+    }
+
+    @Test
+    void aTransactionThatNamesAnInstanceMustBeItsMember() {
+        driver.stable("g", 1);
+        OffsetCommitRequestData request = ShardDriver.commit("g", "", -1, 1).setGroupInstanceId("ghost");
+        assertThat(errorOf(driver.ask(
+                        OffsetCommitResponseData.class,
+                        (shard, token, nowMs) -> shard.onCommit(token, request, (short) 9, PRODUCER, nowMs))))
+                .isEqualTo(Errors.UNKNOWN_MEMBER_ID);
+    }
+
+    @Test
+    void nullMetadataIsStoredAsEmpty() {
+        OffsetCommitRequestData request = ShardDriver.commit("g", "", -1, 1);
+        request.topics().get(0).partitions().get(0).setCommittedMetadata(null);
+        assertThat(driver.askCommit(request, 9)).isEqualTo(Errors.NONE);
+        assertThat(driver.committed("g").metadata()).isEmpty();
+    }
+
+    @Test
+    void anOpenCommitKeepsAnEmptyConsumerGroupUntilItsTopicIsDeleted() {
+        joinConsumerGroup();
+        leaveConsumerGroup();
+        assertThat(commitInTransaction("g", "", -1)).isEqualTo(Errors.NONE);
+        expireAfter(0);
+        assertThat(driver.shard.describeConsumerGroup("g").errorCode()).isZero();
+        driver.carryOut(driver.shard.onTopicsDeleted(Set.of("t"), driver.nowMs));
+        driver.endTransaction(PRODUCER.id(), true);
+        assertThat(positions("g")).isEmpty();
+    }
+
+    @Test
+    void aMirrorCanDelayTheExpiryOfAnOffset() {
+        sync("g", consumer(1));
+        long startMs = driver.nowMs + 5;
+        for (long ms : new long[] {4, 5}) {
+            assertThat(positions("g")).hasSize(1);
+            driver.send((shard, token, nowMs) -> shard.onMirrorExpiry(
+                    token, "g", (group, topic, partition) -> startMs, nowMs + ms + driver.limits.offsetsRetentionMs()));
+        }
         assertThat(positions("g")).isEmpty();
     }
 }

@@ -36,4 +36,25 @@ class AcknowledgementsTest {
         assertThat(ledger.counts(Map.of())).containsEntry(truncated, 0L);
         assertThat(ledger.isOpen("m", ID, Map.of())).isTrue();
     }
+
+    @Test
+    void anEntryCountsOnceAndOnlyWhileItIsAcknowledged() {
+        Subject truncated = new Subject("m", "TRUNCATED");
+        Uuid open = new Uuid(2, 2);
+        Uuid incident = new Uuid(3, 3);
+        ledger.onEntry(ID, truncated);
+        ledger.onEntry(open, truncated);
+        ledger.apply(new Acknowledgement(ID, 7));
+        ledger.apply(new Acknowledgement(ID, 8));
+        ledger.apply(new Acknowledgement(incident, 9));
+        ledger.onWithdrawn(open);
+        ledger.onWithdrawn(incident);
+        assertThat(ledger.counts(Map.of())).isEqualTo(Map.of(truncated, 1L));
+        assertThat(ledger.state(ID).acknowledgedAtMs()).isEqualTo(7);
+    }
+
+    @Test
+    void anotherKeyAcknowledgesNothing() {
+        assertThat(Acknowledgement.ofKey("other/AAAAAAAAAAAAAAAAAAAAAQ/7")).isEmpty();
+    }
 }

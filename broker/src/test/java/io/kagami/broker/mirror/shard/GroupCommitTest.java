@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
@@ -304,5 +305,35 @@ class GroupCommitTest {
                 acknowledged.put(key, stored.state());
             }
         }
+    }
+
+    @Test
+    void aFullQueueRefusesAWriteAndIsCommittedInBatchesOfBoundedLength() {
+        List<CompletableFuture<Writes>> queued = Stream.generate(
+                        () -> store.commits.submit(writes -> writes).toCompletableFuture())
+                .limit(GroupCommit.WAITING_MAX)
+                .toList();
+        assertThat(store.propose(KEY, Phase.MIRRORING, 1, 0)).isCompletedExceptionally();
+        log.runAll();
+        assertThat(queued.stream().map(CompletableFuture::join).distinct()).hasSize(20);
+        CompletableFuture<PartitionState> next = store.propose(KEY, Phase.MIRRORING, 1, 0);
+        log.runAll();
+        assertThat(next.join().stateEpoch()).isOne();
+    }
+
+    @Test
+    void aStoreThatIsClosedDuringAFailingFlushStaysClosed() {
+        log.runAll();
+        log.forceFails = () -> true;
+        CompletableFuture<PartitionState> lost = store.propose(KEY, Phase.MIRRORING, 1, 0);
+        store.commits.close();
+        log.runAll();
+        log.forceFails = () -> false;
+        log.renewals++;
+        store.commits.start();
+        CompletableFuture<PartitionState> late = store.propose(key(1), Phase.MIRRORING, 1, 0);
+        log.runAll();
+        assertThat(List.of(lost, late)).allMatch(CompletableFuture::isCompletedExceptionally);
+        assertThat(log.rows).hasSize(1);
     }
 }

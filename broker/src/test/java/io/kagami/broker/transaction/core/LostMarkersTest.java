@@ -15,6 +15,8 @@ import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The log that is read is one that a coordinator wrote; what a partition has open is made up. */
 class LostMarkersTest {
@@ -182,5 +184,36 @@ class LostMarkersTest {
         assertThat(aborted.phase()).isEqualTo(TxnPhase.PREPARE_ABORT);
         assertThat(aborted.epoch()).isEqualTo((short) 6);
         assertThat(aborted.partitions()).containsExactlyInAnyOrder(HERE, ELSEWHERE, new TopicPartition("u", 0));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 1, 2, false", "false, 1, 2, true", "false, 1, 0, false", "false, 5, 0, true"})
+    void anEndIsKnownOnlyIfNoOtherRecordCastsDoubtOnIt(boolean abort, short epoch, short version, boolean known) {
+        transaction(BUMPS, HERE, true);
+        log.add(TxnRecord.of(
+                writer.get("id").ending(!abort, epoch, -1, version, 0).ended(0)));
+        assertThat(verdict(open(0)).ended().containsKey(open(0))).isEqualTo(known);
+    }
+
+    @Test
+    void theTransactionsOfAReplacedProducerIdAreNotGivenToItsSuccessor() {
+        log.add(TxnRecord.of(writer.get("id").begun(ID + 1, (short) 0, Txn.NO_EPOCH, 60_000, 0)));
+        assertNothingKnown(open(0));
+    }
+
+    @Test
+    void anEpochThatNoProducerGetsIsNotRevivedAndProvesNoCompletion() {
+        assertNothingKnown(open(Short.MAX_VALUE));
+        begin(BUMPS, HERE);
+        decide(BUMPS, true);
+        assertThat(verdict(open(0), open(Short.MAX_VALUE)))
+                .isEqualTo(new Verdict(Map.of(), Set.of(open(0)), List.of()));
+    }
+
+    @Test
+    void aPreparedTransactionOfTheOlderProtocolEndsNoLaterEpoch() {
+        begin(OLDER, HERE);
+        decide(OLDER, true);
+        assertNothingKnown(open(1));
     }
 }

@@ -4,12 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.transaction.core.TxnShard.Init;
 import io.kagami.broker.transaction.core.TxnShard.Producer;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.NullAndEmptySource;
 
 class TxnShardTest {
     private static final TopicPartition HERE = new TopicPartition("t", 1);
@@ -228,5 +232,162 @@ class TxnShardTest {
         assertThat(shard.bytes()).isEqualTo(idle);
         apply(shard.onExpiry(10, nowMs + TxnLimits.DEFAULT.expirationMs()));
         assertThat(shard.bytes()).isZero();
+    }
+
+    private void useUpEpochs() {
+        init(-1, -1);
+        shard.replay(
+                TxnRecord.of(shard.get("id").begun(7, Txn.EPOCH_END, (short) (Txn.EPOCH_END - 1), TIMEOUT_MS, nowMs)));
+    }
+
+    @Test
+    void aProducerThatAsksForAnEpochAfterTheLastGetsAnotherIdAndMayAskAgain() {
+        useUpEpochs();
+        assertThat(init(7, Txn.EPOCH_END - 1))
+                .as("it repeats its previous request")
+                .isEqualTo(TxnAnswer.goOn(7, Txn.EPOCH_END));
+        TxnAnswer next = init(7, Txn.EPOCH_END);
+        assertThat(next).isEqualTo(TxnAnswer.goOn(8, (short) 0));
+        assertThat(shard.get("id").lastEpoch()).isEqualTo(Txn.EPOCH_END);
+        assertThat(init(7, Txn.EPOCH_END)).isEqualTo(next);
+        assertThat(init(7, Txn.EPOCH_END - 1).error()).isEqualTo(Errors.PRODUCER_FENCED);
+        assertThat(init(6, Txn.EPOCH_END).error()).isEqualTo(Errors.PRODUCER_FENCED);
+    }
+
+    @Test
+    void aNewProducerAfterTheLastEpochGetsAnotherId() {
+        useUpEpochs();
+        assertThat(init(-1, -1)).isEqualTo(TxnAnswer.goOn(8, (short) 0));
+        assertThat(shard.get("id").lastEpoch()).isEqualTo(Txn.NO_EPOCH);
+    }
+
+    @Test
+    void thePreviousProducerIdRepeatsOnlyTheEndThatRotatedIt() {
+        useUpEpochs();
+        TxnAnswer old = TxnAnswer.goOn(7, Txn.EPOCH_END);
+        TxnAnswer next = end(old, false, BUMPS);
+        markersWritten();
+        assertThat(end(old, false, BUMPS)).isEqualTo(next);
+        assertThat(end(TxnAnswer.goOn(7, (short) 0), false, BUMPS).error())
+                .isEqualTo(Errors.INVALID_PRODUCER_ID_MAPPING);
+        assertThat(end(next, false, BUMPS)).isEqualTo(TxnAnswer.goOn(8, (short) 1));
+        markersWritten();
+        assertThat(end(old, false, BUMPS).error()).isEqualTo(Errors.INVALID_PRODUCER_ID_MAPPING);
+    }
+
+    @Test
+    void aProducerWithAnIdFromAnotherClusterStartsAnUnknownTransactionalId() {
+        assertThat(init(99, 5)).isEqualTo(TxnAnswer.goOn(7, (short) 0));
+        assertThat(init(99, 0).error()).isEqualTo(Errors.PRODUCER_FENCED);
+    }
+
+    @Test
+    void anOlderEpochEndsNoTransactionOfTheNewerProtocol() {
+        TxnAnswer first = init(-1, -1);
+        assertThat(end(first, true, BUMPS).error()).isEqualTo(Errors.INVALID_TXN_STATE);
+        TxnAnswer second = end(first, false, BUMPS);
+        assertThat(init(-1, -1).error()).isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
+        assertThat(end(first, false, BUMPS).error()).isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
+        assertThat(end(first, true, BUMPS).error()).isEqualTo(Errors.INVALID_TXN_STATE);
+        markersWritten();
+        assertThat(add(second, BUMPS).ok()).isTrue();
+        assertThat(end(first, false, BUMPS).error()).isEqualTo(Errors.PRODUCER_FENCED);
+        assertThat(end(second, true, BUMPS).ok()).isTrue();
+        markersWritten();
+        assertThat(end(first, true, BUMPS).error()).isEqualTo(Errors.PRODUCER_FENCED);
+    }
+
+    @Test
+    void onlyTheAddedPartitionsOfTheCurrentEpochAreVerifiedAndARepeatWritesNothing() {
+        TxnAnswer who = init(-1, -1);
+        add(who, OLDER);
+        TxnOutcome repeated = shard.onAdd(1, producer(who), Set.of(HERE), OLDER, nowMs);
+        assertThat(repeated.records()).isEmpty();
+        assertThat(apply(repeated)).isEqualTo(who);
+        assertThat(shard.verify(producer(who), new TopicPartition("t", 2))).isEqualTo(Errors.TRANSACTION_ABORTABLE);
+        assertThat(shard.verify(new Producer("id", 7, (short) 1), HERE)).isEqualTo(Errors.PRODUCER_FENCED);
+    }
+
+    @ParameterizedTest
+    @NullAndEmptySource
+    void aRequestWithoutATransactionalIdIsInvalid(String id) {
+        Producer who = new Producer(id, 7, (short) 0);
+        assertThat(apply(shard.onAdd(1, who, Set.of(HERE), OLDER, nowMs)).error())
+                .isEqualTo(Errors.INVALID_REQUEST);
+        assertThat(apply(shard.onEnd(1, who, true, OLDER, -1, nowMs)).error()).isEqualTo(Errors.INVALID_REQUEST);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"32767, 900000, NONE", "32768, 1, INVALID_REQUEST", "1, 900001, INVALID_TRANSACTION_TIMEOUT"})
+    void theIdAndTheTimeoutHaveUpperLimits(int length, int timeoutMs, Errors expected) {
+        assertThat(apply(shard.onInit(1, new Init("x".repeat(length), timeoutMs, -1, (short) -1), 7, nowMs))
+                        .error())
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void aFullShardRefusesOnlyNewIds() {
+        init(-1, -1);
+        TxnShard full = new TxnShard(new TxnLimits(TIMEOUT_MS, 1, 1), (bytes, existing) -> true);
+        full.replay(TxnRecord.of(shard.get("id")));
+        assertThat(full.onInit(1, new Init("id", TIMEOUT_MS, -1, (short) -1), 8, nowMs)
+                        .records())
+                .hasSize(1);
+        assertThat(apply(full.onInit(1, new Init("other", TIMEOUT_MS, -1, (short) -1), 8, nowMs))
+                        .error())
+                .isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "NOT_LEADER_OR_FOLLOWER, NOT_COORDINATOR",
+        "NOT_ENOUGH_REPLICAS, COORDINATOR_NOT_AVAILABLE",
+        "MESSAGE_TOO_LARGE, UNKNOWN_SERVER_ERROR"
+    })
+    void aWriteThatFailsIsNotAcknowledged(Errors cause, Errors expected) {
+        TxnOutcome write = shard.onInit(1, new Init("id", TIMEOUT_MS, -1, (short) -1), 7, nowMs);
+        assertThat(apply(shard.onRefused(write, cause, nowMs)).error()).isEqualTo(expected);
+        assertThat(shard.get("id")).isNull();
+    }
+
+    @Test
+    void aLoadedTransactionEndsByItsOwnStartAndWithinItsTimeout() {
+        assertThat(shard.onTimer(nowMs).records()).isEmpty();
+        TxnAnswer who = init(-1, -1);
+        Txn idle = shard.get("id");
+        add(who, OLDER);
+        // Compaction has removed the end of the first transaction.
+        shard.replay(TxnRecord.of(idle.with(Set.of(HERE), OLDER, nowMs + 500)));
+        shard.onLoaded(nowMs + 600);
+        assertThat(shard.nextTimerMs()).hasValue(nowMs + 500 + TIMEOUT_MS);
+        shard.onLoaded(nowMs - 9_000);
+        assertThat(shard.nextTimerMs()).hasValue(nowMs - 9_000 + TIMEOUT_MS);
+    }
+
+    @Test
+    void theMarkersOfAnotherTransactionCompleteNothing() {
+        TxnAnswer who = init(-1, -1);
+        add(who, OLDER);
+        end(who, true, OLDER);
+        Txn ending = shard.get("id");
+        List<Txn> others = List.of(
+                Txn.made("unknown", 7, TIMEOUT_MS, nowMs).ending(true, (short) 0, -1, OLDER, nowMs),
+                Txn.made("id", 8, TIMEOUT_MS, nowMs).ending(true, (short) 0, -1, OLDER, nowMs),
+                ending.ending(false, (short) 0, -1, OLDER, nowMs),
+                ending.ending(true, (short) 1, -1, OLDER, nowMs));
+        assertThat(others)
+                .map(other -> apply(shard.onEnded(1, other, nowMs)).error())
+                .containsOnly(Errors.INVALID_TXN_STATE);
+        assertThat(shard.get("id")).isEqualTo(ending);
+    }
+
+    @Test
+    void anExpiryIsBoundedAndSparesAPreparedTransaction() {
+        TxnAnswer who = init(-1, -1);
+        end(who, false, BUMPS);
+        List.of("a", "b").forEach(id -> shard.replay(TxnRecord.of(Txn.made(id, id.hashCode(), TIMEOUT_MS, nowMs))));
+        nowMs += TxnLimits.DEFAULT.expirationMs();
+        assertThat(shard.onExpiry(1, nowMs).records()).hasSize(1);
+        assertThat(shard.onExpiry(9, nowMs).records()).map(TxnRecord::id).containsExactlyInAnyOrder("a", "b");
     }
 }
