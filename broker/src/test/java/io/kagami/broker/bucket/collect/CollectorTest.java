@@ -405,4 +405,61 @@ class CollectorTest {
             }
         }
     }
+
+    @Test
+    void onlyAnUnreferencedObjectBelowTheOldestPointsFloorMayHaveBeenCollected() throws IOException {
+        Collector collector =
+                new Collector(store, "a", StoredHistory.INTERVAL_MS, StoredHistory.INTERVAL_MS, KeyWindow.CAPACITY);
+        ObjectKey replaced = ObjectKey.parse(history.chunk(0, 5)).orElseThrow();
+        assertThat(collector.isGarbage(StoredHistory.PARTITION, replaced))
+                .as("without a point")
+                .isFalse();
+        ObjectKey referenced = ObjectKey.parse(history.chunk(0, 5)).orElseThrow();
+        history.round++;
+        history.point(true);
+        assertThat(collector.isGarbage(StoredHistory.PARTITION, replaced)).isTrue();
+        assertThat(collector.isGarbage(StoredHistory.PARTITION, referenced)).isFalse();
+        assertThat(collector.isGarbage(StoredHistory.PARTITION, new ObjectKey("a", history.round, 1)))
+                .isFalse();
+    }
+
+    @Test
+    void aPinKeepsItsObjectsWithLittleMemory() throws IOException {
+        PointKey pinned = history.run(30, true);
+        points.pin("p", points.read(pinned));
+        history.run(30, true);
+        assertThat(collect(4)).isPositive();
+        assertReadable(List.of(pinned));
+    }
+
+    @Test
+    void aPointOfALaterReleaseEndsTheWalkOfItsClusterAndProtectsItsOwnObjects() throws IOException {
+        PointKey foreign = history.recover(history.run(30, true), "b").point(true);
+        history.run(30, true);
+        hook = (operation, key) -> {
+            if (operation.equals("get") && key.contains("/points/")) {
+                throw new BucketException(BucketException.Kind.UNSUPPORTED, key, "a later release has stored it");
+            }
+        };
+        Set<String> data =
+                Set.copyOf(store.objects.subMap("a/data/", "a/points/").keySet());
+        collect();
+        assertThat(store.objects.keySet()).containsAll(data).contains(foreign.path());
+    }
+
+    @Test
+    void theDependentsOfAPrefixAreEachNamedOnce() throws IOException {
+        Point inheriting = points.read(pointOfSecondCluster());
+        Point own = points.read(history.point(true));
+        points.pin("p", inheriting);
+        points.pin("q", inheriting);
+        points.pin("p", own);
+        points.pin("_for-1", own);
+        points.pin("_for-2", inheriting);
+        Dependents.Found found = new Dependents(store, "a").find();
+        assertThat(found.clusters()).containsExactly("b");
+        assertThat(found.pins())
+                .map(pin -> pin.name() + " " + pin.point().prefix())
+                .containsExactlyInAnyOrder("p b", "q b", "p a");
+    }
 }

@@ -101,4 +101,15 @@ class EvictionPlanTest {
             assertThat(held.evictedEnd()).isEqualTo(usableBytes == 3_000 ? 0 : 2);
         }
     }
+
+    @Test
+    void aLocalSizeLimitRollsAtItsHalfAndNoLimitNever() {
+        OffloadRoom noMargin = new OffloadRoom(0, 2, 0);
+        Tiering limited = new Tiering(Tiering.Mode.ON, -1, 4L * SMALL_BYTES);
+        assertThat(plan(limited, 0, ALL, 2L * SMALL_BYTES).roll(noMargin)).isEmpty();
+        assertThat(plan(limited, 0, ALL, 2L * SMALL_BYTES + 1).roll(noMargin)).hasValue(0);
+        assertThat(plan(UNLIMITED, 0, ALL, 9L * SMALL_BYTES).roll(noMargin)).isEmpty();
+        assertThat(plan(new Tiering(Tiering.Mode.ON, 100, -1), 0, ALL, 5).roll(noMargin))
+                .isEmpty();
+    }
 }

@@ -4,11 +4,13 @@ import static io.kagami.broker.bucket.collect.StoredHistory.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.bucket.collect.StoredHistory;
+import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.broker.bucket.store.MemoryStore;
 import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.BucketRecord;
 import io.kagami.broker.metadata.core.BucketState;
+import io.kagami.broker.metadata.core.ClusterRecord;
 import io.kagami.broker.metadata.core.HeadUpdate;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.TestCluster;
@@ -18,6 +20,8 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class OnlyCopyTest {
     @Test
@@ -46,5 +50,28 @@ class OnlyCopyTest {
                 .returns(readable.chunks(), BucketHead::chunks)
                 .returns(5L, BucketHead::offloadedEnd);
         assertThat(OnlyCopy.forgotten(store, cluster.state(), evictedEnds)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"nothing, false", "marker, true", "own pin, true", "foreign pin, false", "inherited pin, true"})
+    void aBucketWithoutPointsIsTheRightOneOnlyWithAMarkerOrAPinOfTheCluster(String content, boolean right)
+            throws BucketException {
+        TestCluster cluster = TestCluster.of(1);
+        cluster.apply(new ClusterRecord.ClusterIdSet("c"));
+        cluster.apply(new BucketRecord.TargetSet(0, new BucketState.Target("file:/b", "c.1", 1, List.of())));
+        MemoryStore store = new MemoryStore();
+        BucketState foreign = BucketState.inheriting(new BucketState.Target("", "d.1", 0, List.of()), Map.of(), 9);
+        switch (content) {
+            case "marker" -> store.put(OnlyCopy.emptiedMarker(cluster.state()), List.of());
+            case "own pin" ->
+                new Points(store)
+                        .pinHeads(Points.keptPinName("salvage"), cluster.state().bucket(), Map.of());
+            case "foreign pin" -> new Points(store).pinHeads(Points.keptPinName("salvage"), foreign, Map.of());
+            case "inherited pin" -> new Points(store).pinHeads(Points.inheritedPinName("c.1"), foreign, Map.of());
+            default -> {}
+        }
+        assertThat(OnlyCopy.isIn(store, cluster.state())).isEqualTo(right);
+        assertThat(OnlyCopy.forgotten(store, cluster.state(), Map.of(PARTITION, 5L)))
+                .isEmpty();
     }
 }

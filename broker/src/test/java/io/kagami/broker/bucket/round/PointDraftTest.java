@@ -13,14 +13,20 @@ import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.metadata.core.ConfigRecord;
 import io.kagami.broker.metadata.core.HeadUpdate;
+import io.kagami.broker.metadata.core.MirrorRecord;
 import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.ReplicationChange;
 import io.kagami.broker.metadata.core.TestCluster;
 import io.kagami.broker.metadata.core.TopicRecord;
 import io.kagami.broker.metadata.core.Truncation;
+import io.kagami.mirror.core.Desired;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -91,5 +97,48 @@ class PointDraftTest {
     void onlyTheLeaderVouchesForAPartition(int reporter, boolean complete) {
         assertThat(finish(new PointDraft(begun, begun), reporter).key().complete())
                 .isEqualTo(complete);
+    }
+
+    @Test
+    void aTopicThatIsCreatedAgainWithItsIdIsBehind() {
+        cluster.apply(new TopicRecord.TopicDeleted(PARTITION.topicId()));
+        assertThat(new PointDraft(begun, cluster.withTopic("t", 1, 1, 2).state()).isComplete())
+                .isFalse();
+    }
+
+    @Test
+    void aMirrorTopicIsBehindIfACommandOrAReleaseFallsBetweenItsMarks() {
+        Uuid id = new Uuid(2, 2);
+        cluster.apply(new MirrorRecord.MirrorCreated("m", Map.of()));
+        cluster.apply(new TopicRecord.TopicCreated(
+                "u", id, List.of(0, 0), Map.of(), "m", id, List.of(List.of(1), List.of(1))));
+        ClusterState mirrored = cluster.state();
+        assertThat(new PointDraft(mirrored, mirrored).isComplete()).isTrue();
+        cluster.apply(new MirrorRecord.DesiredSet("m", List.of("u"), Desired.PAUSED, Set.of()));
+        cluster.apply(new MirrorRecord.DesiredSet("m", List.of("u"), Desired.MIRRORING, Set.of()));
+        assertThat(new PointDraft(mirrored, cluster.state()).isComplete()).isFalse();
+        cluster.apply(new MirrorRecord.DesiredSet("m", List.of("u"), Desired.STOPPED, Set.of()));
+        ClusterState stopping = cluster.state();
+        cluster.apply(new ReplicationChange.MirrorsReleased(
+                List.of(new ReplicationChange.Release(new PartitionId(id, 0), 0, stopping.index(), 1))));
+        assertThat(new PointDraft(stopping, cluster.state()).isComplete()).isFalse();
+    }
+
+    @Test
+    void anUpdateOfAHeadThatHasChangedSinceTheMarksLeavesItsPartitionBehind() {
+        cluster.apply(new BucketRecord.HeadsCommitted(begun.index(), List.of(update)));
+        update = new HeadUpdate(
+                PARTITION, update.leaderEpoch(), cluster.state().bucket().head(PARTITION), begun.index());
+        assertThat(finish(new PointDraft(begun, begun), 1).behind()).containsOnlyKeys(PARTITION);
+    }
+
+    @Test
+    void aPartitionWithoutALeaderIsBehindForThatReason() {
+        cluster.fence(1, 2);
+        PointDraft draft = new PointDraft(cluster.state(), cluster.state());
+        draft.finish(cluster.state().bucket(), Map.of());
+        assertThat(draft.causes(List.of()))
+                .extracting(Notice::code)
+                .containsExactly(StatusCode.BACKUP_NO_LEADER.name());
     }
 }

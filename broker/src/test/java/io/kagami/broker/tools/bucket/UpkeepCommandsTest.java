@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +32,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -431,5 +433,41 @@ class UpkeepCommandsTest {
         assertThat(points.pinned(name).heads()).hasSize(1);
         run(0, "pin " + name + " --off --accept-loss");
         assertThat(column(0, "verify", "pins", "state")).isEmpty();
+    }
+
+    @Test
+    void aBackupWhoseNewestPointIsUnreadableIsDeletedOnlyIfTheLossIsAccepted() throws IOException {
+        store.objects.get(history.run(2, true).path())[20] ^= 1;
+        passTime();
+        assertRefused("delete a.1 --yes");
+        assertRefused("delete a.1 --accept-loss");
+        run(0, "delete a.1 --yes --accept-loss");
+        assertThat(store.objects).isEmpty();
+    }
+
+    @Test
+    void aClusterWithoutPointsOrRecordsIsDeletedOnlyAfterAConfirmation() throws IOException {
+        history.chunk(0, 5);
+        new StoredHistory(store, "b.1").point(true);
+        assertRefused("delete a.1 --yes");
+        passTime();
+        for (String prefix : List.of("a.1", "b.1")) {
+            assertRefused("delete " + prefix);
+            run(0, "delete " + prefix + " --yes");
+        }
+        assertThat(store.objects).isEmpty();
+    }
+
+    @Test
+    void aRunningClusterWithOtherTopicsIsNoSuccessor(@TempDir Path keys) throws IOException {
+        history.others.put(new PartitionId(new Uuid(3, 4), 0), BucketHead.NONE);
+        history.chunk(0, 5);
+        history.point(true);
+        passTime();
+        HandmadeBackup other = new HandmadeBackup(store, "b", keys.resolve("key"));
+        other.topic("other");
+        other.point();
+        run(0, "delete a.1 --yes");
+        assertThat(store.objects.keySet()).isNotEmpty().allMatch(key -> key.startsWith("b."));
     }
 }
