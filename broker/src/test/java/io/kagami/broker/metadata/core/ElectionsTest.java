@@ -20,11 +20,13 @@ import io.kagami.broker.metadata.core.ReplicationChange.PartitionsReassigned;
 import io.kagami.broker.metadata.core.ReplicationChange.Reassignment;
 import io.kagami.broker.metadata.core.ReplicationChange.ReplicasFailed;
 import io.kagami.broker.metadata.core.TopicRecord.TopicCreated;
+import io.kagami.mirror.core.Desired;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
@@ -400,5 +402,106 @@ class ElectionsTest {
         mirrorOn(1, 2, 3);
         play("fence 1 2 3; crash 1; LOST 1; unclean");
         assertThat(cluster.partition().lost()).containsExactly(2, 3);
+    }
+
+    private PartitionChange change() {
+        return new PartitionChange(cluster.partition(), cluster.state().brokers(), new ReplicationPolicy(2, false));
+    }
+
+    @Test
+    void aStaleDiscardKeepsTheLostLog() {
+        play("LOST 2");
+        PartitionChange change = change();
+        change.discardLost(1, cluster.partition().partitionEpoch() - 1, 99);
+        assertThat(change.result().lost()).containsExactly(2);
+    }
+
+    @Test
+    void aBrokerWithoutAReplicaDoesNotJoinTheIsr() {
+        play("fence 3; isr 1 4");
+        assertThat(cluster.partition().isr()).containsExactly(1, 2);
+    }
+
+    @Test
+    void aLogEndCountsOnlyInTheLeaderEpochWithoutALeader() {
+        play("end 3 0 9");
+        assertThat(cluster.partition().logEnds()).isEmpty();
+        play("fence 1 2 3; crash 3");
+        PartitionChange change = change();
+        change.reportLogEnd(3, cluster.partition().leaderEpoch() - 1, new LogEnd(0, 9));
+        assertThat(change.result().logEnds()).isEmpty();
+        play("end 3 0 9");
+        assertThat(cluster.partition().logEnds()).containsOnlyKeys(3);
+    }
+
+    @Test
+    void aPreferredReplicaThatIsFencedInTheSameChangeIsNotElected() {
+        play("reassign 3 2 1");
+        PartitionImage before = cluster.partition();
+        play("fence 3");
+        PartitionChange change =
+                new PartitionChange(before, cluster.state().brokers(), new ReplicationPolicy(2, false));
+        change.electPreferred();
+        assertThat(change.result()).returns(1, PartitionImage::leader).returns(0, PartitionImage::leaderEpoch);
+    }
+
+    @Test
+    void anUnassignedPartitionHasNoPreferredLeader() {
+        PartitionImage unassigned = PartitionImage.created(List.of(), 0);
+        PartitionChange change = new PartitionChange(unassigned, Brokers.NONE, new ReplicationPolicy(1, false));
+        change.electPreferred();
+        assertThat(change.result()).isEqualTo(unassigned);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+    # steps | replicas
+    fence 2 3; reassign 2 3 4; reassign | [2, 3, 1]
+    fence 2 3; reassign 2 3 4; isr 1 4; fence 4; reassign | [2, 3, 1, 4]
+    fence 2 3; reassign 2 3 4; isr 1 4; crash 4; reassign | [2, 3, 1, 4]
+    """)
+    void aCancellationKeepsAnAddedReplicaThatIsOrWasEligible(String steps, String expected) {
+        play(steps);
+        assertThat(cluster.partition().replicas()).hasToString(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"fence 1; LOST 1; unfence 1; unclean, true", "fence 1; crash 1, false"})
+    void onlyTheLossOfTheOnlyReplicaIsAnIncident(String steps, boolean lost) {
+        cluster = TestCluster.of(2).withTopic("t", 1, 1);
+        Incidents before = cluster.state().incidents();
+        play(steps);
+        assertThat(cluster.partition().leader()).isOne();
+        assertThat(cluster.state().incidents().equals(before)).isEqualTo(!lost);
+    }
+
+    @Test
+    void allFollowersOfAStoppedMirrorPartitionDiscardTheirLogsIfAnOlderCopyLeads() {
+        mirrorOn(1, 2, 3);
+        cluster.apply(new MirrorRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of()));
+        cluster.apply(new ReplicationChange.MirrorsReleased(List.of(
+                new ReplicationChange.Release(PARTITION, 0, cluster.state().index(), 1))));
+        assertThat(cluster.partition().mirroring().readOnly()).isFalse();
+        play("fence 1 2 3; crash 1; LOST 1; unclean");
+        assertThat(cluster.partition().lost()).containsExactly(2, 3);
+    }
+
+    @Test
+    void anOfflineReplicaOutsideTheLastIsrDoesNotDelayAnElection() {
+        play("OFFLINE 1; crash 2; crash 3; end 2 0 5; end 3 0 6");
+        assertThat(cluster.partition().leader()).isEqualTo(3);
+    }
+
+    @Test
+    void aLeaderResignsOnlyIfAllNodesKnowThatChange() {
+        cluster = new TestCluster();
+        cluster.apply(new BrokerRegistered(new Registration(4, new Uuid(9, 4), true, Map.of(), null, 1, false, 4), -1));
+        play("crash 1; crash 2; crash 3");
+        cluster.withTopic("t", 2, 1, 2, 3);
+        play("isr 2 3");
+        assertThat(cluster.partition().leader()).isOne();
     }
 }

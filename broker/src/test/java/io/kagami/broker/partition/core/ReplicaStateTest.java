@@ -3,6 +3,7 @@ package io.kagami.broker.partition.core;
 import static io.kagami.broker.metadata.core.TestCluster.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.metadata.core.ReplicationChange;
 import io.kagami.broker.metadata.core.ReplicationChange.IsrChange;
 import io.kagami.broker.metadata.core.TestCluster;
 import io.kagami.broker.metadata.core.TopicRecord.LeaderEpochRaised;
@@ -13,6 +14,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ReplicaStateTest {
@@ -287,5 +289,77 @@ class ReplicaStateTest {
         cluster.fence(3, 2);
         follow();
         assertThat(leader.lowestFollowerStart(cluster.state().brokers())).isEqualTo(7);
+    }
+
+    @Test
+    void aBrokerWithoutAReplicaCountsForNothing() {
+        FollowerFetch stranger = new FollowerFetch(9, 1, 0, 0, 0, true);
+        leader.onFetch(stranger, nowMs);
+        assertThat(leader.isRepeated(stranger)).isFalse();
+        assertThat(leader.park(stranger, () -> nowMs)).isFalse();
+        assertThat(leader.followerServes(9, 0, nowMs, LAG_MAX_MS)).isFalse();
+    }
+
+    @Test
+    void onlyTheLastFetchOfTheCurrentEpochAtTheCommittedLogEndIsParked() {
+        leader.appended(4, 4);
+        leader.onFetch(servingFetch(3), nowMs);
+        assertThat(leader.park(servingFetch(3), () -> nowMs))
+                .as("below the log end")
+                .isFalse();
+        leader.onFetch(servingFetch(4), nowMs);
+        assertThat(leader.park(servingFetch(4), () -> nowMs))
+                .as("not committed")
+                .isFalse();
+        fetch(3, 4);
+        long epoch = cluster.epoch(2);
+        assertThat(List.of(
+                        new FollowerFetch(2, epoch + 1, 0, 4, 0, true),
+                        new FollowerFetch(2, epoch, 1, 4, 0, true),
+                        new FollowerFetch(2, epoch, 0, 3, 0, true),
+                        new FollowerFetch(2, epoch, 0, 4, 1, true)))
+                .noneMatch(fetch -> leader.park(fetch, () -> nowMs));
+        assertThat(leader.park(servingFetch(4), () -> nowMs)).isTrue();
+    }
+
+    @Test
+    void aLateFetchOfAFollowersPreviousProcessCommitsNothing() {
+        leader.appended(4, 4);
+        fetch(3, 4);
+        fetch(2, 1);
+        leader.onFetch(new FollowerFetch(2, cluster.epoch(2) - 1, 0, 4, 0, false), nowMs);
+        assertThat(leader.watermarks().high()).isOne();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"RECOVERED, true", "LOST, false", "OFFLINE, false"})
+    void aReplicaWhoseLogIsLostOrOfflineDoesNotJoin(ReplicationChange.Failure failure, boolean joins) {
+        cluster.apply(new ReplicationChange.ReplicasFailed(3, cluster.epoch(3), failure, List.of(PARTITION)));
+        follow();
+        fetch(2, 0);
+        fetch(3, 0);
+        assertThat(isrChange().isPresent()).isEqualTo(joins);
+    }
+
+    @Test
+    void aDeletionWaitsForALastKnownEligibleReplicaThatIsDown() {
+        followerStartOffset = 7;
+        fetch(2, 0);
+        cluster.fence(3, 2);
+        cluster.restart(2, false);
+        cluster.fence(2);
+        follow();
+        assertThat(cluster.partition().lastKnownElr()).containsExactly(2);
+        assertThat(leader.lowestFollowerStart(cluster.state().brokers())).isEqualTo(7);
+    }
+
+    @Test
+    void manyUncommittedAppendsOnlyDelayTheLastStableOffset() {
+        LongStream.rangeClosed(1, 2_000).forEach(end -> leader.appended(end, end));
+        fetch(2, 2_000);
+        fetch(3, 1_500);
+        assertThat(leader.watermarks()).isEqualTo(new Watermarks(1_500, 1_023));
+        fetch(3, 2_000);
+        assertThat(leader.watermarks()).isEqualTo(new Watermarks(2_000, 2_000));
     }
 }

@@ -3,6 +3,7 @@ package io.kagami.broker.storage.repair;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.log.LogOptions;
+import io.kagami.protocol.records.BatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,5 +57,15 @@ class SourceAuditTest {
         List<Boolean> values = new ArrayList<>();
         audit.readKeys(batch(aged(0, new byte[1]), aged(0, null)), (offset, key, hasValue) -> values.add(hasValue));
         assertThat(values).containsExactly(true, false);
+    }
+
+    @Test
+    void aRecentMarkerIsReplacedOnlyByItself() {
+        ByteBuffer recent = BatchBuilder.endTxnMarker(0, NOW_MS - TOMBSTONE_MS + 1, 0, 7, (short) 0, true, 0);
+        assertThat(audit.mayReplace(recent, recent.duplicate())).isTrue();
+        assertThat(audit.mayReplace(recent, NONE)).isFalse();
+        assertThat(audit.mayReplace(
+                        BatchBuilder.endTxnMarker(0, NOW_MS - TOMBSTONE_MS, 0, 7, (short) 0, true, 0), NONE))
+                .isTrue();
     }
 }
