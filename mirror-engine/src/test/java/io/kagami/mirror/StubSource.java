@@ -63,6 +63,9 @@ public final class StubSource implements ClusterClient {
     public final List<FetchPartition> fetches = new ArrayList<>();
     public Errors configsError = Errors.NONE;
 
+    /** For the partitions without an offset. */
+    public Errors listOffsetsError = Errors.KAFKA_STORAGE_ERROR;
+
     /** Responses wait for it. */
     public CompletableFuture<Void> responding = completedFuture(null);
 
@@ -133,7 +136,7 @@ public final class StubSource implements ClusterClient {
                         .add(new ListOffsetsResponseData.ListOffsetsPartitionResponse()
                                 .setPartitionIndex(partition.partitionIndex())
                                 .setOffset(offset)
-                                .setErrorCode((offset < 0 ? Errors.KAFKA_STORAGE_ERROR : Errors.NONE).code()));
+                                .setErrorCode((offset < 0 ? listOffsetsError : Errors.NONE).code()));
             }
             response.topics().add(rows);
         }

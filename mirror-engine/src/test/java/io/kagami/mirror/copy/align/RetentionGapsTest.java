@@ -1,0 +1,221 @@
+package io.kagami.mirror.copy.align;
+
+import static io.kagami.mirror.MirrorFixture.PARTITION;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.kagami.log.core.ProducerEntry;
+import io.kagami.log.core.Removal;
+import io.kagami.mirror.MirrorFixture;
+import io.kagami.mirror.StubSource;
+import io.kagami.mirror.TemporaryLog;
+import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.Origin;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.ports.LocalPartitions;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.status.DeletionCheck;
+import io.kagami.mirror.status.RetentionCheck;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.ledger.LedgerEntry.Kind;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The log ends at offset 5, and the source's begins at 9. */
+class RetentionGapsTest {
+
+    private static final long SOURCE_START = 9;
+
+    private final AlignmentFixture fixture = new AlignmentFixture();
+    private final List<String> outcomes = new ArrayList<>();
+    private final Deque<LocalPartitions.Result> appends = new ArrayDeque<>();
+
+    @BeforeEach
+    void acceptPadding() {
+        fixture.node.local.put("openTransactions", any -> completedFuture(List.of()));
+        fixture.node.local.put(
+                "appendMirrored",
+                any -> completedFuture(
+                        new LocalPartitions.AppendOutcome(appends.remove(), fixture.position.orElseThrow())));
+    }
+
+    private void handle() {
+        MirrorFixture node = fixture.node;
+        LogTruncator truncator = new LogTruncator(node.mirror);
+        TruncationGuard guard = new TruncationGuard(node.mirror.executor(), node.source);
+        TruncationPlanner planner = new TruncationPlanner(node.mirror, node.source, truncator, guard);
+        RetentionGaps gaps = new RetentionGaps(
+                node.mirror,
+                node.source,
+                planner,
+                truncator,
+                guard,
+                fixture.retention,
+                fixture.deletions,
+                fixture.events);
+        Position at = fixture.position.orElseThrow();
+        gaps.handle(
+                new RetentionGaps.Gap(
+                        fixture.part,
+                        () -> true,
+                        at,
+                        at.endOffset(),
+                        SOURCE_START,
+                        () -> outcomes.add("continued"),
+                        reason -> outcomes.add("retried")),
+                () -> outcomes.add("followed"));
+        fixture.settle();
+    }
+
+    private void assertRestarted(long firstMissing) {
+        assertThat(outcomes).containsExactly("continued");
+        assertThat(fixture.position).isEqualTo(AlignmentFixture.log(SOURCE_START, SOURCE_START));
+        assertThat(fixture.ledger)
+                .extracting(LedgerEntry::kind, LedgerEntry::firstOffset, LedgerEntry::lastOffset)
+                .containsExactly(tuple(Kind.RETENTION_GAP, firstMissing, SOURCE_START - 1));
+    }
+
+    private void assertKept(String... expected) {
+        assertThat(outcomes).containsExactly(expected);
+        assertThat(fixture.removals).isEmpty();
+    }
+
+    private void findMistake() {
+        fixture.mistake =
+                Optional.of(new DeletionCheck.Mistake(PARTITION, new Removal.Extent(0, SOURCE_START), "unread"));
+    }
+
+    private void startWithHeldRecords() {
+        fixture.command(Origin.START);
+        fixture.verdicts.addAll(List.of(RetentionCheck.Verdict.UNKNOWN, RetentionCheck.Verdict.HELD));
+    }
+
+    @Test
+    void anUnknownVerdictIsAskedForAgain() {
+        fixture.verdicts.addAll(List.of(RetentionCheck.Verdict.UNKNOWN, RetentionCheck.Verdict.HELD));
+        handle();
+
+        assertKept();
+        assertThat(fixture.failureCodes()).containsExactly(StatusCode.RETENTION_GAP_KEPT);
+    }
+
+    @Test
+    void handedOverRecordsAreNoLoss() {
+        fixture.handOver(SOURCE_START);
+        fixture.verdicts.add(RetentionCheck.Verdict.UNKNOWN);
+        handle();
+
+        assertKept("followed");
+        assertThat(fixture.ledger).isEmpty();
+    }
+
+    @Test
+    void theLossBeginsWhereTheHandedOverRecordsEnd() {
+        fixture.handOver(7);
+        handle();
+
+        assertRestarted(7);
+    }
+
+    @Test
+    void unreadHandedOverRecordsAreDeletedOnlyOnRequest() {
+        fixture.handOver(SOURCE_START);
+        findMistake();
+        handle();
+        assertKept();
+        assertThat(fixture.failureCodes()).containsExactly(StatusCode.RETENTION_GAP_KEPT);
+
+        fixture.command(Origin.FAILURE, Permit.TRUNCATE_LOCAL);
+        handle();
+        assertThat(fixture.position).isEqualTo(AlignmentFixture.log(SOURCE_START, SOURCE_START));
+    }
+
+    @Test
+    void aMistakeGetsNoEntryOfItsOwnDuringAnUpgrade() {
+        fixture.node.missingFeatures.add(Feature.LAST_COPY);
+        findMistake();
+        handle();
+
+        assertRestarted(5);
+    }
+
+    @Test
+    void aStartPadsALogWithHeldRecords() {
+        startWithHeldRecords();
+        appends.add(LocalPartitions.Result.APPENDED);
+        handle();
+
+        assertKept("continued");
+        assertThat(appends).isEmpty();
+        assertThat(fixture.ledger)
+                .extracting(LedgerEntry::firstOffset, LedgerEntry::lastOffset)
+                .containsExactly(tuple(5L, 8L));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"NO_SPACE", "STALE"})
+    void refusedPaddingIsRetried(LocalPartitions.Result result) {
+        startWithHeldRecords();
+        appends.add(result);
+        handle();
+
+        assertKept("retried");
+    }
+
+    @Test
+    void aStartHaltsIfTheGapHasNoRoomForTheAbortMarkers() {
+        startWithHeldRecords();
+        ProducerEntry open = new ProducerEntry(1, (short) 0, 0, 0, 0, List.of(), null);
+        fixture.node.local.put("openTransactions", any -> completedFuture(Collections.nCopies(5, open)));
+        handle();
+
+        assertKept();
+        assertThat(fixture.failureCodes()).containsExactly(StatusCode.RETENTION_GAP_KEPT);
+    }
+
+    @Test
+    void theEndOfTheGapIsNotTakenFromAMovedStartOrAnIncompleteBatch() {
+        startWithHeldRecords();
+        fixture.fetchesFail(Errors.OFFSET_OUT_OF_RANGE);
+        handle();
+        startWithHeldRecords();
+        fixture.node.client.onFetch(offset ->
+                StubSource.records(TemporaryLog.batch(offset, 0).build().limit(30)));
+        handle();
+
+        assertKept("retried", "retried");
+        assertThat(fixture.ledger).isEmpty();
+    }
+
+    @Test
+    void aStartDuringAnUpgradePadsNothing() {
+        startWithHeldRecords();
+        fixture.node.missingFeatures.add(Feature.FAILOVER_OPTIONS);
+        handle();
+
+        assertKept();
+        assertThat(fixture.failureCodes()).containsExactly(StatusCode.RETENTION_GAP_KEPT);
+    }
+
+    @Test
+    void aLedgerThatCannotBeWrittenStopsThePadding() {
+        startWithHeldRecords();
+        fixture.node.ledger.put("add", any -> failedFuture(new IllegalStateException()));
+        handle();
+
+        assertKept();
+        assertThat(fixture.failureCodes()).containsExactly(StatusCode.LEDGER_WRITE_FAILED);
+    }
+}
