@@ -467,6 +467,8 @@ class LayeringTest {
                         .filter(use -> inside(use.getTargetClass(), ENGINE))
                         .filter(LayeringTest::isUpwards)
                         .map(Dependency::getDescription))
+                .as(
+                        "A package imports only cores and those below it in mirror-engine/README.md. Move the type down, or into a core")
                 .isEmpty();
     }
 

@@ -1361,7 +1361,7 @@ public enum StatusCode {
     TRANSACTIONAL_WRITERS(DIFFERS, "transactions are written to the source by {producers}", Remedy.MOVE_AT_DRAIN),
     GROUPS_WAITING(DIFFERS, "the members of these groups wait for partitions: {groups}"),
     OFFSETS_NOT_WRITTEN_BACK(
-            DIFFERS,
+            REPEATS,
             "the offsets of these moved groups are not committed on the source, so moving back would repeat records: {groups}"),
     OFFSETS_CHANGED_ON_SOURCE(
             DIFFERS,

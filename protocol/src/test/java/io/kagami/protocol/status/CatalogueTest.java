@@ -6,9 +6,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -16,6 +18,43 @@ import org.junit.jupiter.api.Test;
 
 /** Checks the catalogue against its callers and the manual. */
 class CatalogueTest {
+
+    /** An operator acts on these too, although they declare no {@link Remedy}. */
+    private static final Set<StatusCode> REMEDY_IN_MESSAGE = EnumSet.of(
+            StatusCode.CUT_OLD,
+            StatusCode.CUT_SOURCE_IS_MIRROR,
+            StatusCode.CUT_TOPIC_HIDDEN,
+            StatusCode.OFFSET_GAP_BLOCKS_PUSH,
+            StatusCode.PARTITIONS_REMOVED,
+            StatusCode.EPOCH_TOO_HIGH,
+            StatusCode.EPOCH_OUT_OF_ORDER,
+            StatusCode.FETCH_UNSUPPORTED,
+            StatusCode.DISK_FULL,
+            StatusCode.CONFIG_REFUSED,
+            StatusCode.CLIENT_LOGIN_FAILED,
+            StatusCode.SOURCE_UNUSABLE,
+            StatusCode.TOPIC_REFUSED,
+            StatusCode.TOPIC_DENIED,
+            StatusCode.NO_ACTIVE_TOPIC,
+            StatusCode.TOPIC_NAME_TAKEN,
+            StatusCode.SYNC_FAILED,
+            StatusCode.SYNC_GROUP_DENIED,
+            StatusCode.QUORUM_AT_RISK,
+            StatusCode.CERTIFICATE_REJECTED,
+            StatusCode.BACKUP_STEP_FAILED,
+            StatusCode.BUCKET_OBJECT_MISSING,
+            StatusCode.STOP_BLOCKED,
+            StatusCode.DRAIN_LAG,
+            StatusCode.DRAIN_OPEN_TRANSACTION,
+            StatusCode.DRAIN_PRODUCERS,
+            StatusCode.PUSH_OF_READ_ONLY,
+            StatusCode.PUSH_UNSUPPORTED,
+            StatusCode.PUSH_CONFIGS_CONFLICT,
+            StatusCode.PUSH_MORE_PARTITIONS,
+            StatusCode.HANDOVER_CANCELLED,
+            StatusCode.TOPICS_ON_BOTH_CLUSTERS,
+            StatusCode.GROUP_TOPICS_NOT_FORWARDED);
+
     private static final Pattern CALL = Pattern.compile("StatusCode\\s*\\.([A-Z_]+)\\s*\\.of\\(");
     private static final Pattern HEADING_OR_CODE = Pattern.compile("(?m)^    (?:// (.+)|([A-Z][A-Z_0-9]+)\\()");
     private static final Pattern COMMENTED_KIND = Pattern.compile("/\\*\\* (.+) \\*/\\s+([A-Z_]+)[,;]");
@@ -117,7 +156,7 @@ class CatalogueTest {
     }
 
     private static boolean needsOperator(StatusCode code) {
-        return code.remedy() != null || code.consequence() != Consequence.DIFFERS;
+        return code.remedy() != null || code.consequence() != Consequence.DIFFERS || REMEDY_IN_MESSAGE.contains(code);
     }
 
     @Test

@@ -232,7 +232,7 @@ final class StoredCut {
     }
 
     /**
-     * Completes with whether the cut is stored. One without any topic is not.
+     * Completes with whether the cut is stored, also if it was unchanged and needed no write. One without any topic is not.
      *
      * @param whole whether it has all offsets, rather than the changes to the stored cut
      * @param allowed is asked just before the write
