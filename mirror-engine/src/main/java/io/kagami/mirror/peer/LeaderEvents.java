@@ -93,7 +93,7 @@ public final class LeaderEvents {
 
     private void sendStopping(List<Pending<FinalLog, Void>> batch) {
         Pending.serve(
-                batch, call(coordinator -> coordinator.beforeWritable(Pending.requests(batch))), (done, log) -> done);
+                batch, call(coordinator -> coordinator.beforeWritable(Pending.requests(batch))), (done, log) -> null);
     }
 
     /** Completes on the loop. */

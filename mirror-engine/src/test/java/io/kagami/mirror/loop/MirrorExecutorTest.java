@@ -1,9 +1,8 @@
 package io.kagami.mirror.loop;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static java.util.concurrent.CompletableFuture.completedFuture;
-import io.kagami.mirror.loop.Pending;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.protocol.client.Reply;
 import java.time.InstantSource;

@@ -81,7 +81,7 @@ final class CutKeeper {
     private final BooleanSupplier inUse;
     private final Runnable discover;
 
-    private KeeperState state = KeeperState.IDLE;
+    private KeeperState state = new KeeperState.Idle();
     /** Whether a round has failed since the last cut. The next session then relies on nothing that is stored. */
     private boolean distrusted;
     /** How far the log start offsets may follow the source's. */
@@ -192,7 +192,7 @@ final class CutKeeper {
                         && !current.groupFilter()
                                 .equals(groupFilter(mirror.config().filters())))) {
             endSession();
-            state = KeeperState.IDLE;
+            state = new KeeperState.Idle();
         }
         List<String> copies = topics.stream()
                 .map(LocalTopic::name)

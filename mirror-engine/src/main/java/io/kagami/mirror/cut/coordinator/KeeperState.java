@@ -2,8 +2,6 @@ package io.kagami.mirror.cut.coordinator;
 
 /** Whether {@link CutKeeper} has a session, and what its next round must do with that session and the stored cut. */
 sealed interface KeeperState {
-    KeeperState IDLE = new Idle();
-
     /** The next round starts a session. */
     record Idle() implements KeeperState {
         @Override
@@ -25,7 +23,7 @@ sealed interface KeeperState {
     record Tracking(CutSession session, boolean continued) implements KeeperState {
         @Override
         public KeeperState with(CutSession next) {
-            return IDLE.with(next);
+            return new Idle().with(next);
         }
 
         @Override

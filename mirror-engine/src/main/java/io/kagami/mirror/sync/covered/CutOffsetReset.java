@@ -1,12 +1,12 @@
 package io.kagami.mirror.sync.covered;
 
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.cut.core.GroupOffsets;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
