@@ -198,11 +198,6 @@ public final class KagamiProcess implements AutoCloseable {
     }
 
     private String archiveOptions() throws IOException {
-        // A JVM with an agent cannot create an archive.
-        String agent = System.getProperty("coverage.jvm", "");
-        if (!agent.isEmpty()) {
-            return agent;
-        }
         if (archiveToCreate != null) {
             return "-XX:ArchiveClassesAtExit=" + archiveToCreate + " " + ServerArchive.QUIET;
         }
