@@ -22,7 +22,8 @@ import org.apache.kafka.common.errors.LeaderNotAvailableException;
  * Routes keys to their brokers, splits them into batches and paces those. Each distinct key gets exactly one result. The driver does not retry.
  * After a batch has failed, the broker's unsent batches fail with the same cause, because each could take a whole timeout.
  *
- * <p>It is used on one thread. Exchanges and receivers run there too, within the call or in a task of the executor. A future completes after the last results, and fails only if the receiver has thrown.
+ * <p>It is used on one thread. Exchanges and receivers run there too, within the call or in a task of the executor.
+ * A future completes after the last results, and fails only if the receiver has thrown.
  */
 public final class AdminDriver {
     private static final int ANY_BROKER = -1;
