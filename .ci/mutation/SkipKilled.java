@@ -13,28 +13,28 @@ import org.pitest.mutationtest.engine.Mutater;
 import org.pitest.mutationtest.engine.MutationDetails;
 import org.pitest.plugin.Feature;
 
-/** A plug-in of PIT that keeps only the mutants in the file that the property {@code mutants} names, so that scenarios run only for the unit tests' survivors. */
-public final class OnlyListed implements MutationInterceptorFactory {
+/** A plug-in of PIT that skips the mutants in the file that the property {@code killed} names, so that a later run tests only the survivors. */
+public final class SkipKilled implements MutationInterceptorFactory {
     @Override
     public String description() {
-        return "Keeps only the listed mutants";
+        return "Skips the killed mutants";
     }
 
     @Override
     public Feature provides() {
-        return Feature.named("LISTED").withOnByDefault(System.getProperty("mutants") != null).withDescription(description());
+        return Feature.named("KILLED").withOnByDefault(true).withDescription(description());
     }
 
     @Override
     public MutationInterceptor createInterceptor(InterceptorParameters parameters) {
         try {
-            return new Filter(Set.copyOf(Files.readAllLines(Path.of(System.getProperty("mutants")))));
+            return new Filter(Set.copyOf(Files.readAllLines(Path.of(System.getProperty("killed")))));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private record Filter(Set<String> listed) implements MutationInterceptor {
+    private record Filter(Set<String> killed) implements MutationInterceptor {
         @Override
         public InterceptorType type() {
             return InterceptorType.FILTER;
@@ -42,7 +42,7 @@ public final class OnlyListed implements MutationInterceptorFactory {
 
         @Override
         public Collection<MutationDetails> intercept(Collection<MutationDetails> mutants, Mutater mutater) {
-            return mutants.stream().filter(mutant -> listed.contains(key(mutant))).toList();
+            return mutants.stream().filter(mutant -> !killed.contains(key(mutant))).toList();
         }
 
         private static String key(MutationDetails mutant) {
