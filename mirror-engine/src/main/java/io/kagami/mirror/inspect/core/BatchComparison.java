@@ -114,12 +114,9 @@ public final class BatchComparison {
         replicaAt = skipBelow(replica, from);
         Difference difference = null;
         while (difference == null && (has(source, sourceAt, to) || has(replica, replicaAt, to))) {
-            // A compressed message of format 0 or 1 that ends beyond the range may begin inside it.
-            if (compacted && isLegacy(source, sourceAt) && isLegacy(replica, replicaAt)) {
-                difference = compareNext();
-            } else if (!has(replica, replicaAt, to)) {
+            if (!has(replica, replicaAt, to) && !mayBeginEarlier(replica, replicaAt)) {
                 difference = onlyOnSource();
-            } else if (!has(source, sourceAt, to)) {
+            } else if (!has(source, sourceAt, to) && !mayBeginEarlier(source, sourceAt)) {
                 difference = onlyOnReplica();
             } else {
                 difference = compareNext();
@@ -144,6 +141,11 @@ public final class BatchComparison {
         return at < batches.limit() && BatchHeader.magic(batches, at) < 2;
     }
 
+    /** A compressed message of format 0 or 1 has only its last offset in its header, and two compactions can have kept different records. */
+    private boolean mayBeginEarlier(ByteBuffer batches, int at) {
+        return compacted && isLegacy(batches, at);
+    }
+
     private Difference compareNext() {
         int size = BatchHeader.sizeInBytes(source, sourceAt);
         if ((sourceAt == replicaAt && sourceAt + size <= equalBytes)
@@ -160,13 +162,11 @@ public final class BatchComparison {
         if (!BatchHeader.crcValid(source, sourceAt)) {
             return new Difference(base, "the source's batch fails its checksum; the replica's is intact");
         }
-        // A compressed message of format 0 or 1 does not tell its first offset, so it may overlap although its header
-        // says otherwise.
-        boolean legacy = compacted && (isLegacy(source, sourceAt) || isLegacy(replica, replicaAt));
-        if (!legacy && BatchHeader.lastOffset(source, sourceAt) < BatchHeader.baseOffset(replica, replicaAt)) {
+        if (!mayBeginEarlier(replica, replicaAt)
+                && BatchHeader.lastOffset(source, sourceAt) < BatchHeader.baseOffset(replica, replicaAt)) {
             return onlyOnSource();
         }
-        if (!legacy && BatchHeader.lastOffset(replica, replicaAt) < base) {
+        if (!mayBeginEarlier(source, sourceAt) && BatchHeader.lastOffset(replica, replicaAt) < base) {
             return onlyOnReplica();
         }
         return compareOverlapping();

@@ -191,6 +191,33 @@ class BatchComparisonTest {
                 .isEmpty();
     }
 
+    @Test
+    void aConvertedBatchIsComparedWithALegacyMessageThatEndsBeyondTheRange() {
+        assertThat(compare(log("1'"), legacy("0", "1", "2"), 0, 2, true)
+                        .difference()
+                        .map(Difference::offset))
+                .contains(1L);
+        assertThat(compare(legacy("0", "1", "2"), log("1'"), 0, 2, true)
+                        .difference()
+                        .map(Difference::offset))
+                .contains(1L);
+    }
+
+    @Test
+    void aCompactedLegacyMessageIsNotComparedWithTheBatchAfterIt() {
+        assertThat(firstDifference(log("2 3"), joined(legacy("0", "1"), log("2 3")), true))
+                .isEmpty();
+        assertThat(firstDifference(joined(legacy("0", "1"), log("2 3")), log("2 3"), true))
+                .isEmpty();
+    }
+
+    private static ByteBuffer joined(ByteBuffer first, ByteBuffer second) {
+        return ByteBuffer.allocate(first.remaining() + second.remaining())
+                .put(first)
+                .put(second)
+                .flip();
+    }
+
     private static BatchBuilder writtenBy(long producerId, int sequence) {
         return new BatchBuilder(Codec.NONE)
                 .producer(producerId, (short) 0, sequence)
