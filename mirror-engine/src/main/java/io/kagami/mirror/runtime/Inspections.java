@@ -27,7 +27,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /** The reads of a source that need no coordinator: plans of new mirrors, and the batches for a verification. Thread-safe. */
-public final class Inspections {
+public final class Inspections implements SourceReads {
     /** Each plan of a new mirror has a thread and connections of its own. */
     private static final int NEW_MIRRORS_AT_ONCE = 4;
 
@@ -70,7 +70,7 @@ public final class Inspections {
         });
     }
 
-    /** @throws Refused if there is no such mirror */
+    @Override
     public CompletionStage<RangeReader.Batches> readSource(
             String mirror, String topic, int partition, long offset, int bytes) {
         return mirrors.running(mirror).readSource(topic, partition, offset, bytes);
@@ -85,12 +85,12 @@ public final class Inspections {
         return mirrors.running(id.mirror()).beforeRepair(id);
     }
 
-    /** @throws Refused if there is no such mirror */
+    @Override
     public CompletionStage<Boolean> isCompacted(String mirror, String topic) {
         return mirrors.running(mirror).isCompacted(topic);
     }
 
-    /** Compares the visible records of a pushed partition that this node leads. */
+    @Override
     public CompletionStage<VerifyMirrorRecordsResponse> verifyPushed(VerifyMirrorRecordsRequest request, Uuid topicId) {
         return mirrors.view(PushCalls.class, request.mirror())
                 .verify(

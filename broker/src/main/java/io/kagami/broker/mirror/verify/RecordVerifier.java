@@ -17,7 +17,7 @@ import io.kagami.mirror.inspect.core.Suspect;
 import io.kagami.mirror.inspect.core.VisibilityCheck;
 import io.kagami.mirror.inspect.core.VisibilityCheck.Outcomes;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.runtime.Inspections;
+import io.kagami.mirror.runtime.SourceReads;
 import io.kagami.mirror.source.RangeReader;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorError;
@@ -40,9 +40,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
-import java.util.function.BiFunction;
 import java.util.stream.Collectors;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -59,7 +57,7 @@ public final class RecordVerifier implements AutoCloseable {
 
     private final Cluster cluster;
     private final NodeCalls calls;
-    private final Sources sources;
+    private final SourceReads sources;
     private final VerifyLoop loop = new VerifyLoop();
     private final LocalReplicas local;
     private final Semaphore steps = new Semaphore(STEPS_AT_ONCE);
@@ -71,25 +69,7 @@ public final class RecordVerifier implements AutoCloseable {
     private record Step(
             VerifyMirrorRecordsRequest request, Range range, Chunk source, long sourceEnd, boolean compacted) {}
 
-    /** What a verification needs of the other cluster. The first argument of the first two is the mirror's name. */
-    record Sources(
-            BiFunction<String, String, CompletionStage<Boolean>> isCompacted,
-            BiFunction<String, Range, CompletionStage<RangeReader.Batches>> read,
-            BiFunction<VerifyMirrorRecordsRequest, Uuid, CompletionStage<VerifyMirrorRecordsResponse>> verifyPushed) {}
-
-    public RecordVerifier(Cluster cluster, Partitions partitions, NodeCalls calls, Inspections inspections) {
-        this(
-                cluster,
-                partitions,
-                calls,
-                new Sources(
-                        inspections::isCompacted,
-                        (mirror, range) -> inspections.readSource(
-                                mirror, range.topic(), range.partition(), range.from(), range.bytes()),
-                        inspections::verifyPushed));
-    }
-
-    RecordVerifier(Cluster cluster, Partitions partitions, NodeCalls calls, Sources sources) {
+    public RecordVerifier(Cluster cluster, Partitions partitions, NodeCalls calls, SourceReads sources) {
         this.cluster = cluster;
         this.calls = calls;
         this.sources = sources;
@@ -115,7 +95,7 @@ public final class RecordVerifier implements AutoCloseable {
             throw new Refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "the partition's leader has changed");
         }
         if (topic.role().isPushedBy(request.mirror())) {
-            return sources.verifyPushed().apply(request, topic.id());
+            return sources.verifyPushed(request, topic.id());
         }
         List<Integer> brokers =
                 new ArrayList<>(partition.replicas().isEmpty() ? List.of(cluster.nodeId()) : partition.replicas());
@@ -129,14 +109,14 @@ public final class RecordVerifier implements AutoCloseable {
                 request.fromOffset(),
                 request.toOffset(),
                 Math.min(request.maxBytes(), CHUNK_BYTES_MAX));
-        CompletionStage<Boolean> compaction = sources.isCompacted().apply(request.mirror(), topic.name());
+        CompletionStage<Boolean> compaction = sources.isCompacted(request.mirror(), topic.name());
         if (!steps.tryAcquire()) {
             throw new Refused(
                     Errors.THROTTLING_QUOTA_EXCEEDED.code(), "other verifications keep the partition's leader busy");
         }
         return compaction
-                .thenCompose(compacted -> sources.read()
-                        .apply(request.mirror(), range)
+                .thenCompose(compacted -> sources.readSource(
+                                request.mirror(), range.topic(), range.partition(), range.from(), range.bytes())
                         .thenCompose(source -> CompletableFuture.completedFuture(source)
                                 .thenComposeAsync(
                                         fetched -> onSource(
@@ -284,9 +264,10 @@ public final class RecordVerifier implements AutoCloseable {
         List<CompletableFuture<Optional<ReplicaFinding>>> confirmed = new ArrayList<>();
         for (Map.Entry<Replica, Chunk> each : chunks.entrySet()) {
             int broker = each.getKey().broker();
+            Chunk chunk = each.getValue();
             if (!lookahead) {
                 BatchComparison.Result result = BatchComparison.compare(
-                        step.source(), each.getValue(), each.getKey().batches().startOffset(), next, step.compacted());
+                        step.source(), chunk, each.getKey().batches().startOffset(), next, step.compacted());
                 bytes = Math.max(bytes, result.bytes());
                 if (mirrored) {
                     lacking.put(broker, result.lacking());
@@ -299,8 +280,13 @@ public final class RecordVerifier implements AutoCloseable {
                     continue;
                 }
             }
-            if (mirrored && step.compacted() && each.getValue().fault() == null) {
-                VisibilityCheck check = checkVisibility(step, each.getKey(), each.getValue(), next);
+            if (chunk.fault() != null && chunk.nextOffset() < next) {
+                // Only a look-ahead gets here. The damage lies beyond the verified range, but hides what became of the
+                // suspects.
+                findings.add(new ReplicaFinding(
+                        broker, false, chunk.nextOffset(), "the replica's log is damaged: " + chunk.fault()));
+            } else if (mirrored && step.compacted()) {
+                VisibilityCheck check = checkVisibility(step, each.getKey(), chunk, next);
                 check.followed().forEach(suspect -> followed.add(suspect.encode()));
                 confirmed.add(new Candidates(logs(broker), range, check.candidates(), loop)
                         .confirm()

@@ -12,7 +12,6 @@ import io.kagami.broker.metadata.core.MirrorRecord;
 import io.kagami.broker.metadata.core.PushRecord;
 import io.kagami.broker.metadata.core.TestCluster;
 import io.kagami.broker.metadata.core.TopicRecord;
-import io.kagami.broker.mirror.verify.ReplicaLogs.Range;
 import io.kagami.broker.network.rpc.InMemoryNodes;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
@@ -30,6 +29,7 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.push.core.TargetConfigs;
+import io.kagami.mirror.runtime.SourceReads;
 import io.kagami.mirror.source.RangeReader;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorError;
@@ -56,6 +56,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.assertj.core.groups.Tuple;
 import org.junit.jupiter.api.AfterEach;
@@ -180,16 +181,31 @@ class RecordVerifierTest {
                 });
     }
 
-    private CompletionStage<RangeReader.Batches> readSource(Range range) {
-        ByteBuffer bytes = ByteBuffer.allocate(4096);
-        source.stream()
-                .filter(batch -> BatchHeader.lastOffset(batch, 0) >= range.from())
-                .limit(sourceBatchesMax)
-                .forEach(batch -> bytes.put(batch.duplicate()));
-        long end = BatchHeader.lastOffset(source.get(source.size() - 1), 0) + 1;
-        openReads.incrementAndGet();
-        return completedFuture(new RangeReader.Batches(
-                sourceStart, end, bytes.flip(), throttleMs, List.of(), openReads::decrementAndGet));
+    private final class Source implements SourceReads {
+        @Override
+        public CompletionStage<RangeReader.Batches> readSource(
+                String mirror, String topic, int partition, long offset, int maxBytes) {
+            ByteBuffer bytes = ByteBuffer.allocate(4096);
+            source.stream()
+                    .filter(batch -> BatchHeader.lastOffset(batch, 0) >= offset)
+                    .limit(sourceBatchesMax)
+                    .forEach(batch -> bytes.put(batch.duplicate()));
+            long end = BatchHeader.lastOffset(source.get(source.size() - 1), 0) + 1;
+            openReads.incrementAndGet();
+            return completedFuture(new RangeReader.Batches(
+                    sourceStart, end, bytes.flip(), throttleMs, List.of(), openReads::decrementAndGet));
+        }
+
+        @Override
+        public CompletionStage<Boolean> isCompacted(String mirror, String topic) {
+            return compacted;
+        }
+
+        @Override
+        public CompletionStage<VerifyMirrorRecordsResponse> verifyPushed(
+                VerifyMirrorRecordsRequest request, Uuid topicId) {
+            return completedFuture(OF_PUSH);
+        }
     }
 
     /** The first call writes the logs. */
@@ -199,14 +215,7 @@ class RecordVerifierTest {
                 ReplicaLogs follower = follower(broker);
                 nodes.calls(broker).serve(ReplicaLogs.class, key -> follower);
             }
-            verifier = new RecordVerifier(
-                    nodes.cluster(1),
-                    partitionsOf(1),
-                    nodes.calls(1),
-                    new RecordVerifier.Sources(
-                            (mirror, topic) -> compacted,
-                            (mirror, range) -> readSource(range),
-                            (request, id) -> completedFuture(OF_PUSH)));
+            verifier = new RecordVerifier(nodes.cluster(1), partitionsOf(1), nodes.calls(1), new Source());
         }
         return verifier;
     }
@@ -448,13 +457,13 @@ class RecordVerifierTest {
     }
 
     @Test
-    void aSuspectOfAnUnreadableLogIsDropped() {
+    void anUnreadableLogWithASuspectDoesNotCountAsEqual() {
         compactSourceTo("- b c d");
         missing = verify(0, 2).missing();
         assertThat(missing).hasSize(1);
         unreadableBroker = 2;
         VerifyMirrorRecordsResponse response = verify(request(2, 4, true, false));
-        assertThat(response.findings()).isEmpty();
+        assertResult(response, 4, 0, tuple(2, false, 0L));
         assertThat(response.missing()).isEmpty();
     }
 
