@@ -11,6 +11,9 @@ public final class StatusHelp {
 
     /** The text of the remedy in the same notation; empty if the code has no remedy. */
     public static String remedy(StatusCode code) {
+        if (code.remedy() == Remedy.CHECK_SOURCE) {
+            return "It depends on the reason, and follows it in the message.";
+        }
         return code.remedy() == null ? "" : bracketed(code.remedy().template());
     }
 
