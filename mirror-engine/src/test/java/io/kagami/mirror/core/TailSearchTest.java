@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.LongStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -61,6 +62,16 @@ class TailSearchTest {
     void anEmptyLogIsCommonAsItIs() {
         assertThat(TailSearch.begin(7, 7)).isEqualTo(new Step.Common(7));
         assertThat(search(7, List.of(), 0, 12).common()).isEqualTo(12);
+    }
+
+    @Test
+    void aDivergenceNearTheEndOfALongLogTakesFewFetches() {
+        List<Long> ends =
+                LongStream.rangeClosed(1, 1000).map(batch -> 2 * batch).boxed().toList();
+        Found found = search(0, ends, 999, 2000);
+
+        assertThat(found.common()).isEqualTo(1998);
+        assertThat(found.looks()).isLessThanOrEqualTo(6);
     }
 
     private static ByteBuffer batch(int epoch, String... values) {

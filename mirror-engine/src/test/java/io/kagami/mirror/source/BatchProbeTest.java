@@ -76,4 +76,24 @@ class BatchProbeTest {
 
         assertThat(compareWith(StubSource.records(last))).isEqualTo(new BatchProbe.Outcome.None());
     }
+
+    @Test
+    void aHoleInTheSourcesLogIsNoDifference() {
+        fixture.client.startOffsets.put(0, 0L);
+
+        assertThat(compareWith(new PartitionData().setHighWatermark(5)))
+                .isEqualTo(compared(TailSearch.Verdict.UNKNOWN));
+    }
+
+    @Test
+    void aBatchAtAnotherOffsetIsFetchedAgainBecauseNoChecksumCoversTheOffset() {
+        fixture.local.put("evictedCrc", any -> Optional.empty());
+        fixture.client.onFetch(
+                offset -> StubSource.records(TemporaryLog.batch(fixture.client.fetches.size() == 1 ? 6 : 4, 1)
+                        .build()));
+
+        assertThat(fixture.result(new BatchProbe(fixture.mirror, fixture.source).compare(PARTITION, 5)))
+                .isEqualTo(compared(TailSearch.Verdict.OTHER));
+        assertThat(fixture.client.fetches).hasSize(2);
+    }
 }

@@ -5,6 +5,9 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.kagami.mirror.core.Cuts;
+import io.kagami.mirror.core.EpochFence;
+import io.kagami.mirror.core.OffsetRules.EpochAnswer;
 import io.kagami.mirror.core.Origin;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
@@ -12,6 +15,7 @@ import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.LedgerEntry.Kind;
 import io.kagami.protocol.status.StatusCode;
+import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -23,13 +27,7 @@ class AlignmentTest {
 
     private final AlignmentFixture fixture = new AlignmentFixture();
     private final PartitionAlignment part = fixture.part;
-    private final Alignment alignment = new Alignment(
-            fixture.node.mirror,
-            fixture.node.source,
-            fixture.probe(),
-            fixture.retention,
-            fixture.deletions,
-            fixture.events);
+    private final Alignment alignment = fixture.alignment();
 
     private void assertOnly(String... results) {
         fixture.settle();
@@ -187,5 +185,99 @@ class AlignmentTest {
         fixture.node.local.put("lastBatch", any -> completedFuture(Optional.empty()));
         fixture.node.loop.run(10_000);
         assertOnly("resumeFetching");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "FAILURE, , false, LOGS_DIVERGE, 5, ''",
+        "FAILURE, , true, aligned, 3, TRUNCATED 3-4",
+        "FAILURE, TRUNCATE_LOCAL, false, aligned, 3, TRUNCATED 3-4",
+        "ALIGNMENT, TRUNCATE_LOCAL, false, LOGS_DIVERGE, 5, ''"
+    })
+    void anEpochThatEndsEarlierIsTruncatedOnlyIfTheTopicOrThisCommandAllowsIt(
+            Origin origin, Permit permit, boolean follows, String outcome, long endOffset, String entries) {
+        fixture.command(origin, permit);
+        fixture.followUncleanElections(follows);
+        fixture.sourceEndsEpochs(epoch -> new EpochAnswer(0, 3));
+        alignment.align(part);
+
+        fixture.assertEnds(outcome, 0, endOffset, entries);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0, 5, false, resumeFetching",
+        "0, 3, false, LOGS_DIVERGE",
+        "0, 3, true, followUnclean",
+        "-1, -1, true, EPOCH_UNKNOWN"
+    })
+    void aNewLeaderIsFetchedFromOnlyIfItsEpochCoversTheLog(int epoch, long epochEnd, boolean follows, String outcome) {
+        fixture.followUncleanElections(follows);
+        fixture.sourceEndsEpochs(requested -> new EpochAnswer(epoch, epochEnd));
+        alignment.newLeader(part);
+
+        fixture.assertEnds(outcome, 0, 5, "");
+        assertThat(fixture.fetched.takeComparison(0)).isEqualTo(epochEnd == 5);
+    }
+
+    @Test
+    void recordsThatWereRewrittenInTheSameEpochDiverge() {
+        fixture.command(Origin.ALIGNMENT);
+        fixture.sourceEndsEpochs(epoch -> new EpochAnswer(0, 5));
+        fixture.sourceDiffersFrom(3);
+        alignment.align(part);
+
+        assertFails(StatusCode.LOGS_DIVERGE);
+        fixture.assertFailureNames(3, 5);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"FAILURE, 5, RETENTION_GAP 0-4", "FAILURE, 4, ''", "ALIGNMENT, 5, ''"})
+    void aRecoverReportsALogThatCanNoLongerBeCompared(Origin origin, long sourceStart, String entries) {
+        fixture.command(origin);
+        fixture.sourceStartsAt(sourceStart);
+        alignment.align(part);
+
+        fixture.assertEnds("aligned", 0, 5, entries);
+    }
+
+    @Test
+    void fetchingResumesAfterARetentionGap() {
+        fixture.sourceStartsAt(9);
+        alignment.outOfRange(part);
+
+        fixture.assertEnds("resumeFetching", 9, 9, "RETENTION_GAP 5-8");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "UNCLEAN_ELECTION, true, true, ''",
+        "UNCLEAN_ELECTION, true, false, aligned",
+        "UNCLEAN_ELECTION, false, true, aligned",
+        "ALIGNMENT, true, true, aligned"
+    })
+    void onlyATruncationAfterAnUncleanElectionWaitsForReplicasThatAreOutOfSync(
+            Origin origin, boolean follows, boolean truncated, String outcome) {
+        fixture.command(origin);
+        fixture.followUncleanElections(follows);
+        fixture.cuts = truncated ? Cuts.NONE.with(5, 0) : Cuts.NONE;
+        fixture.node.local.put("replicasApart", arguments -> (boolean) arguments[1] ? List.of(2) : List.of());
+        alignment.align(part);
+
+        assertThat(fixture.outcome()).isEqualTo(outcome);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ALIGNMENT, " + 2 * EpochFence.JUMP_MAX + ", EPOCH_JUMPED",
+        "FAILURE, " + 2 * EpochFence.JUMP_MAX + ", aligned",
+        "FAILURE, " + (EpochFence.EPOCH_MAX + 1) + ", EPOCH_TOO_HIGH"
+    })
+    void onlyACommandAcceptsAnEpochJumpAndNoneAnOverflow(Origin origin, int leaderEpoch, String outcome) {
+        fixture.command(origin);
+        assertThat(fixture.node.source.hint("t", 0, 1, leaderEpoch)).isTrue();
+        alignment.align(part);
+
+        assertThat(fixture.outcome()).isEqualTo(outcome);
     }
 }

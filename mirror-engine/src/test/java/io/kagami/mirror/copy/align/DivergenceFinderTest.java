@@ -1,9 +1,14 @@
 package io.kagami.mirror.copy.align;
 
 import static io.kagami.mirror.MirrorFixture.PARTITION;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.copy.align.DivergenceFinder.Found.Point;
+import io.kagami.mirror.core.OffsetRules.EpochAnswer;
+import io.kagami.mirror.ports.LocalPartitions.EpochEnd;
+import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.status.TruncationPreview.Identity;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -25,12 +30,12 @@ class DivergenceFinderTest {
         return fixture.node.result(found, 10_000);
     }
 
-    private Optional<Identity> identify() {
+    private Optional<Identity> identify(long sourceStart) {
         CompletableFuture<Optional<Identity>> found = new CompletableFuture<>();
         finder.identify(
                 PARTITION,
                 5,
-                0,
+                sourceStart,
                 identity -> found.complete(Optional.of(identity)),
                 problem -> found.complete(Optional.empty()));
         return fixture.node.result(found, 10_000);
@@ -38,11 +43,11 @@ class DivergenceFinderTest {
 
     @Test
     void theLastMirroredBatchIdentifiesTheTopic() {
-        assertThat(identify()).contains(Identity.SAME);
+        assertThat(identify(0)).contains(Identity.SAME);
         fixture.sourceDiffersFrom(4);
-        assertThat(identify()).contains(Identity.OTHER);
+        assertThat(identify(0)).contains(Identity.OTHER);
         fixture.node.local.put("lastBatch", any -> failedFuture(new IllegalStateException()));
-        assertThat(identify()).isEmpty();
+        assertThat(identify(0)).isEmpty();
     }
 
     @Test
@@ -73,5 +78,60 @@ class DivergenceFinderTest {
         });
 
         assertThat(find()).isInstanceOf(DivergenceFinder.Found.Unavailable.class);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4, OTHER", "5, UNKNOWN"})
+    void aShorterSourceIsAnotherTopicButADeletedBatchProvesNothing(long sourceStart, Identity identity) {
+        fixture.fetchesFail(Errors.OFFSET_OUT_OF_RANGE);
+
+        assertThat(identify(sourceStart)).contains(identity);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4, 2, true", "5, 5, false"})
+    void anEmptyLogWithoutEpochsDivergesIfTheSourceEndsBelowIt(long sourceEnd, long common, boolean unproven) {
+        fixture.position = AlignmentFixture.log(5, 5);
+        fixture.sourceStartsAt(2);
+        fixture.sourceEndsEpochs(epoch -> new EpochAnswer(epoch, sourceEnd));
+
+        assertThat(find()).isEqualTo(new Point(common, common, 2, unproven));
+    }
+
+    @Test
+    void anEpochThatTheSourceLacksLeadsToTheEndOfTheEpochBeforeIt() {
+        fixture.position = Optional.of(new Position(0, 5, 5, 2, 3, 500));
+        fixture.node.local.put(
+                "endOfEpoch",
+                arguments -> Optional.of((int) arguments[1] < 2 ? new EpochEnd(0, 3) : new EpochEnd(2, 5)));
+        fixture.sourceEndsEpochs(epoch -> epoch == 0 ? new EpochAnswer(0, 2) : new EpochAnswer(1, 9));
+
+        assertThat(find()).isEqualTo(new Point(2, 2, 0, false));
+    }
+
+    @Test
+    void aLogWithoutAnEqualRecordMayAlsoDifferInWhatItHasDeleted() {
+        fixture.position = AlignmentFixture.log(2, 5);
+        fixture.sourceDiffersFrom(2);
+
+        assertThat(find()).isEqualTo(new Point(0, 0, 0, true));
+    }
+
+    @Test
+    void onlyADigestProvesADivergenceAtTheLogStartOffset() {
+        fixture.position = AlignmentFixture.log(2, 5);
+        fixture.sourceEndsEpochs(epoch -> new EpochAnswer(0, 2));
+        assertThat(find()).isEqualTo(new Point(0, 0, 0, true));
+
+        fixture.keepDigest();
+        assertThat(find()).isEqualTo(new Point(2, 2, 0, false));
+    }
+
+    @Test
+    void aDivergenceInsideABatchTakesTheWholeBatch() {
+        fixture.sourceEndsEpochs(epoch -> new EpochAnswer(0, 3));
+        fixture.node.local.put("endIfTruncated", any -> completedFuture(2L));
+
+        assertThat(find()).isEqualTo(new Point(3, 2, 0, false));
     }
 }

@@ -7,19 +7,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.MirrorFixture;
 import io.kagami.mirror.TemporaryLog;
 import io.kagami.mirror.core.LastPosition;
-import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.mirror.status.TruncationPreview.RecopyReason;
 import io.kagami.mirror.sync.configs.core.HeldRecords;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.LedgerEntry.Kind;
+import io.kagami.protocol.ledger.Receipt.AbortedTransaction;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,6 +49,13 @@ class RecopyCheckTest {
         return fixture.node.result(result, AlignmentFixture.SETTLE_MS);
     }
 
+    /** Null if the log needs no recopy. */
+    private RecopyReason reason(RecopyCheck.Log log) {
+        return this.<Optional<RecopyReason>>result((then, failed) -> check.run(log, false, then, failed))
+                .orElseThrow()
+                .orElse(null);
+    }
+
     @ParameterizedTest
     @CsvSource({
         "COPY_DIFFERS, 0, 2, 2, true",
@@ -73,7 +81,6 @@ class RecopyCheckTest {
     void aRecopyKeepsOnlyHeldRecordsAndNeedsTheLogToFindThem(
             boolean deleted, boolean compacted, long startOffset, Long kept) {
         fixture.kept = new HeldRecords(deleted, compacted);
-        fixture.node.local.put("log", any -> Optional.empty());
 
         assertThat(this.<Long>result((then, failed) -> check.keptOffset(log(startOffset, 3), then, failed)))
                 .isEqualTo(Optional.ofNullable(kept));
@@ -103,9 +110,68 @@ class RecopyCheckTest {
         fixture.node.overrides.put("retention.ms", "1");
         fixture.node.loop.run(10);
         fixture.node.client.startOffsets.clear();
-        fixture.node.local.put("stopMarks", any -> completedFuture(new LocalPartitions.StopMarks(0, List.of(), 8)));
+        fixture.stopMarksEndAt(8);
 
         assertThat(this.<Optional<RecopyReason>>result((then, failed) -> check.run(log(2, 0), false, then, failed)))
                 .isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "compact, 8, false, 1000, ",
+        "compact, 8, false, 1001, TOMBSTONES_EXPIRED",
+        "compact, 6, false, 0, COMPACTED",
+        "compact, 8, true, 0, COMPACTED",
+        "delete, 8, false, 0, COMPACTED"
+    })
+    void aCompactedLogStaysOnlyIfTheStopChangedNothingAndNoTombstoneWasMissed(
+            String policy, long marksEnd, boolean aborted, long stoppedMs, RecopyReason reason) {
+        fixture.node.overrides.put("cleanup.policy", policy);
+        fixture.node.local.put("wasCompacted", any -> true);
+        if (aborted) {
+            fixture.stopMarksEndAt(marksEnd, new AbortedTransaction(1, 0, 4));
+        } else {
+            fixture.stopMarksEndAt(marksEnd);
+        }
+        fixture.node.loop.run(stoppedMs);
+
+        assertThat(reason(log(0, 0))).isEqualTo(reason);
+    }
+
+    /** Each offset takes 100 bytes. */
+    @ParameterizedTest
+    @CsvSource({
+        "delete, 2, 600, 8, ",
+        "delete, 2, 601, 8, DELETED",
+        "delete, 2, -1, 8, DELETED",
+        "delete, 2, 600, 6, DELETED",
+        "delete, 5, 300, 8, DELETED",
+        "compact, 2, 600, 8, DELETED"
+    })
+    void theSizeLimitExplainsADeletionOnlyInAFullLogOfMirroredRecords(
+            String policy, long startOffset, String retentionBytes, long marksEnd, RecopyReason reason) {
+        fixture.node.overrides.put("cleanup.policy", policy);
+        fixture.node.overrides.put("retention.bytes", retentionBytes);
+        fixture.stopMarksEndAt(marksEnd);
+
+        assertThat(reason(log(startOffset, 0))).isEqualTo(reason);
+    }
+
+    /** @param firstUnexpired on the source; -1 if all of its records have expired */
+    @ParameterizedTest
+    @CsvSource({"1, DELETED", "2, ", "-1, "})
+    void deletedRecordsAreCopiedAgainUnlessTheyHaveExpired(long firstUnexpired, RecopyReason reason) {
+        fixture.node.overrides.put("retention.ms", "1");
+        fixture.node.loop.run(10);
+        fixture.node.client.startOffsets.put(0, firstUnexpired);
+        fixture.node.client.listOffsetsError = Errors.NONE;
+
+        assertThat(reason(log(2, 0))).isEqualTo(reason);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"DELETED, 3", "COMPACTED, 5"})
+    void thePreviewNamesOnlyTheOffsetsThatMayDiffer(RecopyReason reason, long endOffset) {
+        assertThat(check.range(log(3, 1), reason)).isEqualTo(new TruncationPreview.Recopy(0, reason, 1, endOffset));
     }
 }

@@ -1,6 +1,7 @@
 package io.kagami.mirror.copy.align;
 
 import static io.kagami.mirror.MirrorFixture.PARTITION;
+import static io.kagami.mirror.Ports.port;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,23 +15,30 @@ import io.kagami.mirror.TemporaryLog;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Origin;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.cut.core.CutHold;
+import io.kagami.mirror.ports.LocalConfigs;
 import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.status.DeletionCheck;
 import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.LedgerEntry.Kind;
+import io.kagami.protocol.records.BatchBuilder;
+import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The log ends at offset 5, and the source's begins at 9. */
@@ -44,7 +52,6 @@ class RetentionGapsTest {
 
     @BeforeEach
     void acceptPadding() {
-        fixture.node.local.put("openTransactions", any -> completedFuture(List.of()));
         fixture.node.local.put(
                 "appendMirrored",
                 any -> completedFuture(
@@ -85,6 +92,8 @@ class RetentionGapsTest {
         assertThat(fixture.ledger)
                 .extracting(LedgerEntry::kind, LedgerEntry::firstOffset, LedgerEntry::lastOffset)
                 .containsExactly(tuple(Kind.RETENTION_GAP, firstMissing, SOURCE_START - 1));
+        assertThat(fixture.part.retentionGap()).map(Notice::code).contains(StatusCode.RETENTION_GAP.name());
+        assertThat(fixture.part.fetch().hasSkipped(firstMissing, firstMissing)).isTrue();
     }
 
     private void assertKept(String... expected) {
@@ -109,6 +118,7 @@ class RetentionGapsTest {
 
         assertKept();
         assertThat(fixture.failureCodes()).containsExactly(StatusCode.RETENTION_GAP_KEPT);
+        fixture.assertFailureNames(0, 5);
     }
 
     @Test
@@ -217,5 +227,55 @@ class RetentionGapsTest {
 
         assertKept();
         assertThat(fixture.failureCodes()).containsExactly(StatusCode.LEDGER_WRITE_FAILED);
+    }
+
+    @Test
+    void anEmptyLogHasNothingToHoldOrToReview() {
+        fixture.position = AlignmentFixture.log(5, 5);
+        fixture.verdicts.add(RetentionCheck.Verdict.HELD);
+        findMistake();
+        handle();
+
+        assertRestarted(5);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"8, true", "9, false"})
+    void aLogIsPaddedWhileTheConsistentCutNeedsItsRecords(long heldOffset, boolean padded) {
+        fixture.node.configure("failover.consistent", "true");
+        LocalConfigs configs = port(
+                LocalConfigs.class, Map.of("hold", any -> new CutHold(0, 0, heldOffset), "overrides", any -> Map.of()));
+        fixture.node.cluster.put("configs", any -> configs);
+        appends.add(LocalPartitions.Result.APPENDED);
+        handle();
+
+        assertThat(outcomes).containsExactly("continued");
+        assertThat(appends).hasSize(padded ? 0 : 1);
+        assertThat(fixture.removals).hasSize(padded ? 0 : 1);
+        assertThat(fixture.entries()).isEqualTo("RETENTION_GAP 5-8");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "9, 9, UNREAD_DELETED 0-8 RETENTION_GAP 5-8",
+        "7, 7, UNREAD_DELETED 0-8 RETENTION_GAP 5-6",
+        "5, 5, UNREAD_DELETED 0-8",
+        "4, 9, UNREAD_DELETED 0-8 RETENTION_GAP 5-8"
+    })
+    void afterAMistakeTheSourcesFirstBatchIsCopiedWholeUnlessItOverlapsTheLog(
+            long baseOffset, long restartOffset, String entries) {
+        BatchBuilder batch = TemporaryLog.batch(baseOffset, 0);
+        for (long offset = baseOffset; offset < SOURCE_START; offset++) {
+            batch.append(1, null, new byte[1]);
+        }
+        ByteBuffer first = batch.build();
+        fixture.node.client.onFetch(offset -> StubSource.records(first.duplicate()));
+        findMistake();
+        handle();
+
+        assertThat(outcomes).containsExactly("continued");
+        assertThat(fixture.position).isEqualTo(AlignmentFixture.log(restartOffset, restartOffset));
+        assertThat(fixture.entries()).isEqualTo(entries);
+        assertThat(fixture.fetched.fetchOffset(restartOffset, 0)).isEqualTo(SOURCE_START);
     }
 }

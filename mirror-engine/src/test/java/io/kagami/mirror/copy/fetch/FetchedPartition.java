@@ -49,4 +49,13 @@ public final class FetchedPartition {
                         "fetch",
                         any -> fetch));
     }
+
+    /** Whether the next fetcher would omit the comparison with the leader of this epoch. */
+    public boolean takeComparison(int leaderEpoch) {
+        return fetch.assignment().takeComparison(leaderEpoch);
+    }
+
+    public long fetchOffset(long endOffset, int leaderEpoch) {
+        return fetch.fetchOffset(endOffset, leaderEpoch);
+    }
 }

@@ -220,4 +220,12 @@ class EpochSearchTest {
         assertThat(EpochSearch.next(new Local(0, 2, 1, ours::floor), new Step.Lookup(1, 2), new EpochAnswer(-1, -1)))
                 .isEqualTo(new Step.Common(0));
     }
+
+    @Test
+    void anEmptyLogIsComparedByTheEpochOfItsLastDeletedBatch() {
+        Local local = new Local(5, 5, 3, epoch -> Optional.empty());
+
+        assertThat(EpochSearch.begin(local, Long.MAX_VALUE)).isEqualTo(new Step.Lookup(3, 5));
+        assertThat(EpochSearch.begin(local, 4)).isEqualTo(new Step.Common(4));
+    }
 }
