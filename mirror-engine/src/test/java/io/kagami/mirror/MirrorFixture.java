@@ -18,6 +18,7 @@ import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.FailoverStore;
+import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -84,6 +85,7 @@ public final class MirrorFixture {
     public final Map<String, Function<Object[], Object>> synced = new HashMap<>();
     public final Map<String, Function<Object[], Object>> pushes = new HashMap<>();
     public final Map<String, Function<Object[], Object>> failovers = new HashMap<>();
+    public final Map<String, Function<Object[], Object>> internalRecords = new HashMap<>();
     public final Map<String, Function<Object[], Object>> leader = new HashMap<>();
     public final LeaderContext mirror;
     public final SourceCluster source;
@@ -139,7 +141,7 @@ public final class MirrorFixture {
                 port(LocalPushes.class, pushes),
                 null,
                 port(FailoverStore.class, failovers),
-                null);
+                port(InternalRecords.class, internalRecords));
         mirror = new LeaderContext(
                 "m",
                 new Settings(MirrorConfig.parse(configs), EngineOptions.DEFAULT),

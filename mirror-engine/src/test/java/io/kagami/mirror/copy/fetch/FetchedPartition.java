@@ -3,6 +3,7 @@ package io.kagami.mirror.copy.fetch;
 import static io.kagami.mirror.Ports.port;
 
 import io.kagami.mirror.MirrorFixture;
+import io.kagami.mirror.copy.fetch.core.FetchSession.Slot;
 import io.kagami.mirror.copy.leader.LedPartition;
 import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.core.PartitionState;
@@ -34,6 +35,16 @@ public final class FetchedPartition {
         fetch.assignment()
                 .assign(new SourceFetcher(
                         fixture.mirror, fixture.source, 1, null, new FlightBudget(1 << 20, ByteRate.UNLIMITED), null));
+    }
+
+    /** Assigns a fetcher that connects to the source. The test must not respond to its Fetch request. */
+    public void connect() {
+        FlightBudget budget = new FlightBudget(1 << 20, ByteRate.UNLIMITED);
+        SourceFetcher fetcher = new SourceFetcher(
+                fixture.mirror, fixture.source, 1, new FetchThrottle(fixture.mirror, budget), budget, null);
+        fetch.assignment().assign(fetcher);
+        fetcher.add(fetch, new Slot(0, -1, 0, 1 << 20));
+        fixture.loop.run(0);
     }
 
     public LedPartition led() {

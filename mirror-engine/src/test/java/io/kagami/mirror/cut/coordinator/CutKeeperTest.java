@@ -3,7 +3,6 @@ package io.kagami.mirror.cut.coordinator;
 import static io.kagami.mirror.MirrorFixture.MIRRORED;
 import static io.kagami.mirror.MirrorFixture.PARTITION;
 import static io.kagami.mirror.MirrorFixture.TOPIC_ID;
-import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
@@ -13,22 +12,18 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.cut.coordinator.core.ProvenCut;
 import io.kagami.mirror.cut.core.PartitionCut;
-import io.kagami.mirror.ports.FailoverStore;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.codec.PrivateMessages;
-import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -43,28 +38,14 @@ class CutKeeperTest {
     private static final TopicRole STOPPED =
             new TopicRole.Writable(new TopicRole.Stop("m", false, false, false, Set.of(Permit.CONSISTENT)), null);
 
-    private final MirrorFixture fixture = new MirrorFixture();
-    private final MemoryStore store = new MemoryStore();
-    private final StoredCut stored = new StoredCut(fixture.mirror);
-    private BooleanSupplier inUse = () -> false;
-    private final CutKeeper keeper = new CutKeeper(
-            fixture.mirror,
-            fixture.source,
-            fixture.leaders,
-            null,
-            new CutSelection(fixture.mirror, stored, topic -> true),
-            () -> inUse.getAsBoolean(),
-            () -> {});
+    private final KeeperFixture node = new KeeperFixture();
+    private final MirrorFixture fixture = node.fixture;
+    private final StoredCut stored = node.stored;
+    private final CutKeeper keeper = node.keeper;
 
     @BeforeEach
-    @SuppressWarnings("unchecked") // The port passes its arguments as objects.
     void start() {
-        fixture.configure("failover.consistent", "true");
-        fixture.failovers.put("load", any -> store.load("m", FailoverStore.Table.CUT));
-        fixture.failovers.put(
-                "write",
-                arguments -> store.write("m", FailoverStore.Table.CUT, (Map<String, ByteBuffer>) arguments[2]));
-        fixture.leader.put("hold", any -> completedFuture(null));
+        fixture.client.topics.keySet().retainAll(Set.of("t"));
         storeCut(5);
     }
 
@@ -86,15 +67,6 @@ class CutKeeperTest {
                 .isTrue();
     }
 
-    private void run(long ms) {
-        keeper.wake();
-        fixture.loop.run(ms);
-    }
-
-    private void assertObstacle(StatusCode code) {
-        assertThat(keeper.obstacle().map(Notice::code)).contains(code.name());
-    }
-
     @ParameterizedTest
     @CsvSource({"0, false", "1, true"})
     void aRepairDeletesTheCutOnlyIfThatIncludesRecordsOfTheLog(long endOffset, boolean deleted) {
@@ -112,18 +84,18 @@ class CutKeeperTest {
 
     @Test
     void nothingChangesTheCutWhileAFailoverUsesIt() {
-        inUse = () -> true;
+        node.inUse = () -> true;
         assertThat(fixture.error(keeper.beforeRepair(PARTITION))).isEqualTo(Errors.OPERATION_NOT_ATTEMPTED);
         assertThat(fixture.error(keeper.forget(fixture.topics.get("t")))).isEqualTo(Errors.OPERATION_NOT_ATTEMPTED);
         assertThat(stored.topics()).containsOnlyKeys("t");
-        inUse = () -> false;
+        node.inUse = () -> false;
         assertThat(fixture.error(keeper.forget(fixture.topics.get("t")))).isEqualTo(Errors.NONE);
         assertThat(stored.isEmpty()).isTrue();
     }
 
     @Test
     void aTopicOutsideTheCutCanBeMirroredAgainDuringAFailover() {
-        inUse = () -> true;
+        node.inUse = () -> true;
         assertThat(fixture.error(keeper.forget(new LocalTopic("other", TOPIC_ID, 1, STOPPED, TOPIC_ID, 1, -1, 0))))
                 .isEqualTo(Errors.NONE);
         assertThat(stored.topics()).containsOnlyKeys("t");
@@ -134,10 +106,10 @@ class CutKeeperTest {
         fixture.configure("failover.consistent", "false");
         // The failover begins between the round's check and the deletion.
         AtomicInteger checks = new AtomicInteger();
-        inUse = () -> checks.incrementAndGet() > 1;
-        run(2_000);
+        node.inUse = () -> checks.incrementAndGet() > 1;
+        node.run(2_000);
         assertThat(stored.topics()).containsOnlyKeys("t");
-        inUse = () -> false;
+        node.inUse = () -> false;
         fixture.loop.run(2_000);
         assertThat(stored.isEmpty()).isTrue();
         assertThat(fixture.loop.isIdle()).isTrue();
@@ -145,22 +117,22 @@ class CutKeeperTest {
 
     @Test
     void aForwardedTopicEndsTheCut() {
-        run(1_000);
+        node.run(1_000);
         assertThat(stored.isEmpty()).isFalse();
         fixture.setRole(new TopicRole.Forwarded(MIRRORED, false));
-        run(10_000);
+        node.run(10_000);
         assertThat(stored.isEmpty()).isTrue();
-        assertObstacle(StatusCode.CUT_FORWARDED);
+        node.assertObstacle(StatusCode.CUT_FORWARDED);
     }
 
     @Test
     void theObstacleIsTheLatestCauseAndTheStoredCutOutlastsIt() {
         fixture.missingFeatures.add(Feature.FAILOVER_OPTIONS);
-        run(0);
-        assertObstacle(StatusCode.CUT_NEEDS_UPGRADE);
+        node.run(0);
+        node.assertObstacle(StatusCode.CUT_NEEDS_UPGRADE);
         fixture.missingFeatures.clear();
-        run(1_000);
-        assertObstacle(StatusCode.CUT_TOPIC_HIDDEN);
+        node.run(1_000);
+        node.assertObstacle(StatusCode.CUT_TOPIC_HIDDEN);
         assertThat(keeper.isGone("t")).isFalse();
         assertThat(stored.topics()).containsOnlyKeys("t");
     }
@@ -174,7 +146,7 @@ class CutKeeperTest {
         }
         fixture.setRole(STOPPED);
         assertThat(fixture.run(stored.update(header -> header.applied("")))).isCompleted();
-        run(0);
+        node.run(0);
         assertThat(stored.header().map(CutRows.Header::isUsed))
                 .isEqualTo(divided ? Optional.of(false) : Optional.empty());
     }
@@ -182,9 +154,9 @@ class CutKeeperTest {
     @Test
     void aCutThatHasNotAdvancedForTheStallTimeIsDeleted() {
         fixture.configure("failover.consistent.stall.ms", "60000");
-        run(59_000);
+        node.run(59_000);
         assertThat(stored.isEmpty()).isFalse();
-        run(20_000);
+        node.run(20_000);
         assertThat(stored.isEmpty()).isTrue();
     }
 
@@ -215,12 +187,12 @@ class CutKeeperTest {
     @Test
     void aSourceThatMirrorsTheTopicItselfEndsTheCut() {
         sourceMirrorsTheTopic(Desired.STOPPED);
-        run(20_000);
+        node.run(20_000);
         assertThat(stored.isEmpty()).isFalse();
         sourceMirrorsTheTopic(Desired.MIRRORING);
-        run(20_000);
+        node.run(20_000);
         assertThat(stored.isEmpty()).isTrue();
-        assertObstacle(StatusCode.CUT_SOURCE_IS_MIRROR);
+        node.assertObstacle(StatusCode.CUT_SOURCE_IS_MIRROR);
     }
 
     @ParameterizedTest

@@ -75,6 +75,13 @@ class ProducerQueueTest {
     }
 
     @Test
+    void aBatchThatArrivesBeforeItsPredecessorIsRefused() {
+        assertThat(errorOf(add(1, true))).isEqualTo(ClientWrite.NOT_SENT);
+        assertThat(add(0, true).result()).isNotDone();
+        assertThat(add(1, true).result()).isNotDone();
+    }
+
+    @Test
     void aHeldWriteIsNotSentAndIsRefusedAtItsDeadline() {
         assertThat(queue.take(null)).isNull();
         ClientWrite write = add(0, true);
