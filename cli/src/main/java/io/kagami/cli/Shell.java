@@ -72,20 +72,12 @@ public final class Shell implements Callable<Integer> {
         CommandLine line = new CommandLine(new Shell())
                 .addSubcommand(new ServerOptions())
                 .addSubcommand(MirrorsCommand.commandLine(screen, clusters, List.of(arguments)));
-        AdminCommands.commandLines(screen, clusters, List.of(arguments)).forEach(line::addSubcommand);
-        line.addSubcommand(new LedgerCommand(screen, clusters))
-                .addSubcommand(new CommandLine(new StorageCommand())
-                        .addSubcommand(new StorageExportCommand(screen, clusters))
-                        .addSubcommand(new StorageScrubCommand(screen, clusters)))
-                .addSubcommand(
-                        new CommandLine(new BucketCommand()).addSubcommand(new TakeOverCommand(screen, clusters)))
-                .addSubcommand(new CommandLine(new SalvageCommand(screen))
-                        .addSubcommand(new SalvageProduceCommand(screen, clusters)))
-                .addSubcommand(new DemoCommand(screen))
-                .addSubcommand(new ShellCommand(screen, clusters, Shell::commandLine))
-                .addSubcommand(new CompletionCommand())
-                .addSubcommand(new HelpCommand(screen))
-                .addSubcommand(new VersionCommand(screen, clusters));
+        if (!hasChosenCommand(line, arguments)) {
+            AdminCommands.commandLines(screen, clusters, List.of(arguments)).forEach(line::addSubcommand);
+        }
+        if (!hasChosenCommand(line, arguments)) {
+            addOtherCommands(line, screen, clusters);
+        }
         provideVersion(line);
         HelpLayout.apply(line);
         line.setOut(screen.out());
@@ -117,6 +109,27 @@ public final class Shell implements Callable<Integer> {
             return ExitCode.WRONG_USAGE;
         });
         return line;
+    }
+
+    /** Picocli inspects each command that is added, which delays the start. */
+    private static boolean hasChosenCommand(CommandLine line, String... arguments) {
+        return arguments.length > 0 && line.getSubcommands().containsKey(arguments[0]);
+    }
+
+    private static void addOtherCommands(CommandLine line, Screen screen, Clusters clusters) {
+        line.addSubcommand(new LedgerCommand(screen, clusters))
+                .addSubcommand(new CommandLine(new StorageCommand())
+                        .addSubcommand(new StorageExportCommand(screen, clusters))
+                        .addSubcommand(new StorageScrubCommand(screen, clusters)))
+                .addSubcommand(
+                        new CommandLine(new BucketCommand()).addSubcommand(new TakeOverCommand(screen, clusters)))
+                .addSubcommand(new CommandLine(new SalvageCommand(screen))
+                        .addSubcommand(new SalvageProduceCommand(screen, clusters)))
+                .addSubcommand(new DemoCommand(screen))
+                .addSubcommand(new ShellCommand(screen, clusters, Shell::commandLine))
+                .addSubcommand(new CompletionCommand())
+                .addSubcommand(new HelpCommand(screen))
+                .addSubcommand(new VersionCommand(screen, clusters));
     }
 
     private static void provideVersion(CommandLine command) {
