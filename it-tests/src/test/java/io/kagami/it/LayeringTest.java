@@ -18,6 +18,7 @@ import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.kagami.it.support.Checkout;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -570,11 +572,20 @@ class LayeringTest {
     }
 
     private static DescribedPredicate<JavaClass> in(String packages) {
-        return describe("are in " + packages, c -> c.getPackageName().matches(packages));
+        Predicate<String> names = matching(packages);
+        return describe("are in " + packages, c -> names.test(c.getPackageName()));
+    }
+
+    /** Compiles the expression once, and tests each distinct name once. */
+    private static Predicate<String> matching(String regex) {
+        Predicate<String> test = Pattern.compile(regex).asMatchPredicate();
+        Map<String, Boolean> results = new HashMap<>();
+        return name -> results.computeIfAbsent(name, test::test);
     }
 
     @Test
     void threadsClocksAndRandomNumbersComeFromThePlatform() {
+        Predicate<String> notSimulated = matching(NOT_SIMULATED);
         DescribedPredicate<JavaAccess<?>> bypassesThePlatform = describe("bypasses the platform", access -> {
             JavaClass owner = access.getTargetOwner();
             String name = access.getTarget().getName();
@@ -584,7 +595,7 @@ class LayeringTest {
                         || owner.isAssignableTo(java.util.concurrent.ExecutorService.class)
                         || (owner.isAssignableTo(java.util.random.RandomGenerator.class) && withoutArguments);
             }
-            return access.getTarget().getFullName().matches(NOT_SIMULATED);
+            return notSimulated.test(access.getTarget().getFullName());
         });
         noClasses()
                 .that(describe("are simulated", c -> !outermost(c).getFullName().matches(OUTSIDE_THE_SIMULATION)))
@@ -634,13 +645,14 @@ class LayeringTest {
     /** Limits that divide the heap independently do not add up. */
     @Test
     void onlyTheHeapPlanReadsTheSizeOfTheHeap() {
+        Predicate<String> readsSize = matching(".*\\.(Runtime\\.(max|total)Memory|MemoryUsage\\.getMax)\\(\\)");
         noClasses()
                 .that()
                 .doNotHaveSimpleName("HeapPlan")
                 .should()
-                .accessTargetWhere(describe("is the size of the heap", access -> access.getTarget()
-                        .getFullName()
-                        .matches(".*\\.(Runtime\\.(max|total)Memory|MemoryUsage\\.getMax)\\(\\)")))
+                .accessTargetWhere(describe(
+                        "is the size of the heap",
+                        access -> readsSize.test(access.getTarget().getFullName())))
                 .check(MAIN);
     }
 
