@@ -8,9 +8,9 @@
   <description>The kagami command and the distribution</description>
 
   <properties>
-    <!-- two classes in io.kagami.cli.demo wait for Kafka to start, so they begin first and the others run beside them -->
+    <!-- some tests wait for scripts; this order starts the longest class, HelpTest, early -->
     <forkCount>3</forkCount>
-    <surefire.runOrder>reversealphabetical</surefire.runOrder>
+    <surefire.runOrder>alphabetical</surefire.runOrder>
   </properties>
 
   <dependencies>

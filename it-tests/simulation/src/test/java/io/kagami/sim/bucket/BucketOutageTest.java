@@ -23,6 +23,7 @@ class BucketOutageTest {
 
     @ParameterizedTest
     @CsvSource({"1, HANG, false", "3, OUTAGE, true", "3, HANG, true"})
+    @Tag("full")
     void afterAFailoverOnlyReadersOfHistoryWait(int nodes, SimBucket.Result outage, boolean restarts) {
         OffloadWorld.simulate(nodes, offloading -> {
             MirrorWorld mirror = offloading.mirror;

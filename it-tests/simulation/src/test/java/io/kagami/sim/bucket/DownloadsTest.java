@@ -21,6 +21,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Records return from the bucket to the disks, when offloading is turned off and after a take-over. */
@@ -48,6 +49,7 @@ class DownloadsTest {
     }
 
     @Test
+    @Tag("full")
     void theBucketKeepsItsRoleUntilTheLastReplicaIsWhole() {
         OffloadWorld.simulate(3, o -> {
             Node full = o.world.nodes().stream()

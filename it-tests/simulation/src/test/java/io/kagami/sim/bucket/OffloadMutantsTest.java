@@ -11,6 +11,7 @@ import io.kagami.sim.world.Node;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The swarm finds these bugs, but a scenario supplies a fault that its seeds rarely choose. */
@@ -46,6 +47,7 @@ class OffloadMutantsTest extends MutantSuite {
     }
 
     @Test
+    @Tag("full")
     void theProductPassesTheScenarios() {
         corruptUploads();
         delayOneDownload();

@@ -85,6 +85,7 @@ class OffloadRepairTest {
     }
 
     @Test
+    @Tag("full")
     void anOlderPointSuppliesAChunkFromItsPacks() {
         OffloadWorld.simulate(1, Map.of("bucket.history.ms", "40000"), site -> {
             site.mirror.setTopicConfig(TOPIC, "local.retention.ms", "3600000");
@@ -131,6 +132,7 @@ class OffloadRepairTest {
     }
 
     @Test
+    @Tag("full")
     void aClusterThatTakesOverCopiesAndRepairsItsInheritedChunksAndReleasesThem() {
         OffloadWorld.simulate(1, site -> {
             site.mirror.run(15_000);

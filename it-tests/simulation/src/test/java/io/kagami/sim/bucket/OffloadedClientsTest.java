@@ -24,6 +24,7 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -138,6 +139,7 @@ class OffloadedClientsTest {
 
     /** KAFKA-15859: lookups in remote storage occupied the request threads. */
     @Test
+    @Tag("full")
     void aHangingTimeLookupStarvesNoOtherRequest() {
         OffloadWorld.simulate(1, Map.of("num.network.threads", "1"), offloading -> {
             MirrorWorld mirror = offloading.mirror;

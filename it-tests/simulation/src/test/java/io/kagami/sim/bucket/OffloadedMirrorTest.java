@@ -264,6 +264,7 @@ class OffloadedMirrorTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("full")
     void aRecoveryThatLeavesRecordsAfterTheCutInTheBucketIsReported(boolean lazy) {
         Seeds.forEach(
                 1,

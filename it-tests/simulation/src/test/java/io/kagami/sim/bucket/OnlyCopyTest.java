@@ -60,6 +60,7 @@ class OnlyCopyTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "file:/other"})
+    @Tag("full")
     void aNodeDoesNotStartWithAnotherUrl(String url) {
         OffloadWorld.simulate(3, tiered -> {
             Node node = tiered.world.node(1);

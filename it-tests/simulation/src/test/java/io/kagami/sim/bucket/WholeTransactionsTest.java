@@ -18,6 +18,7 @@ import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Producers of transaction version 1, whose markers all have one epoch, write each transaction to all partitions of a writable topic. */
@@ -29,6 +30,7 @@ class WholeTransactionsTest {
     private boolean running = true;
 
     @Test
+    @Tag("full")
     void everyCompletePointHasWholeTransactions() {
         World.run(Long.getLong("seed", 1), world -> {
             Map<String, String> settings = SimBucket.settings(200, 3_600_000);

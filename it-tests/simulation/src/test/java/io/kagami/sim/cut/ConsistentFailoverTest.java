@@ -197,6 +197,7 @@ class ConsistentFailoverTest {
     }
 
     @Test
+    @Tag("full")
     void aFrozenClusterFailsOverToTheCutOfItsPoint() {
         simulate(() -> {
             startWithCut();
@@ -437,6 +438,7 @@ class ConsistentFailoverTest {
     }
 
     @Test
+    @Tag("full")
     void aFailoverGoesBackToWhereAPausedTopicHasStoppedTheCut() {
         simulate(1, PipelineMix.steady(1, 2_000), () -> {
             startWithCut();
@@ -505,6 +507,7 @@ class ConsistentFailoverTest {
     }
 
     @Test
+    @Tag("full")
     void aRestoreCopiesTheDroppedTransactionsAgain() {
         simulate(() -> {
             startWithCut();

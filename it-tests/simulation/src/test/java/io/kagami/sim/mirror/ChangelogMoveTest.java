@@ -147,6 +147,7 @@ class ChangelogMoveTest extends GroupMoveFixture {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("full")
     void aFailoverWithoutTheSourceNamesAnIncompleteChangelog(Defect defect) {
         simulate(1, 1, () -> {
             source.commit(GROUP, TOPIC, 0, 7, -1);
@@ -247,6 +248,7 @@ class ChangelogMoveTest extends GroupMoveFixture {
     }
 
     @Test
+    @Tag("full")
     void theReceiptOfANewCoordinatorNamesALaggingChangelog() {
         simulate(1, 1, () -> {
             source.commit(GROUP, TOPIC, 0, 7, -1);

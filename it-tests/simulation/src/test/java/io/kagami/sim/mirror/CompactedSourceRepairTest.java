@@ -112,6 +112,7 @@ class CompactedSourceRepairTest extends DamageScenarios {
     }
 
     @Test
+    @Tag("full")
     void replicasWithTheSameDamageDoNotWaitForEachOther() {
         simulate(1, 3, () -> {
             mirrorKeys("compact");
@@ -248,6 +249,7 @@ class CompactedSourceRepairTest extends DamageScenarios {
     }
 
     @Test
+    @Tag("full")
     void aReplicaThatIsDownIsAwaited() {
         simulate(1, 3, () -> {
             mirrorKeys("compact");

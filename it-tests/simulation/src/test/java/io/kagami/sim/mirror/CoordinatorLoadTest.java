@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a coordinator requests for many topics, and how it treats a leader that responds slowly. */
@@ -98,6 +99,7 @@ class CoordinatorLoadTest {
 
     /** The statuses take two round trips, so the first attempt times out. */
     @Test
+    @Tag("full")
     void aStopNeedsNoForceForALeaderThatRespondsSlowly() {
         simulate(1, 3, Map.of("default.replication.factor", "1"), world -> {
             mirror(world, 3, 2);
@@ -108,6 +110,7 @@ class CoordinatorLoadTest {
     }
 
     @Test
+    @Tag("full")
     void aForcedStopFinishesAlthoughEveryStatusRequestTimesOut() {
         simulate(1, 3, Map.of("default.replication.factor", "1"), world -> {
             mirror(world, 3, 2);

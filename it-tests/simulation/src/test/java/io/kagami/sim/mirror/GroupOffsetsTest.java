@@ -268,6 +268,7 @@ class GroupOffsetsTest {
     }
 
     @Test
+    @Tag("full")
     void anUnavailableCoordinatorOnTheDestinationBlocksADrainButNotAFailover() {
         simulate(() -> {
             world.world.node(1).data().under("__consumer_offsets").fail(call -> true);

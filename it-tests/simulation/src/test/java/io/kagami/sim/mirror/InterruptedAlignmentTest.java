@@ -16,6 +16,7 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -63,6 +64,7 @@ class InterruptedAlignmentTest extends PartitionScenarios {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("full")
     void theLogsAndTheLedgerEndAsWithoutTheFault(Fault fault) {
         for (int moment = 0; moment < MOMENTS; moment++) {
             // The early moments are closer together, because most alignments are short.

@@ -141,6 +141,7 @@ class OffsetGapTest {
     }
 
     @Test
+    @Tag("full")
     void aKillAtAnyStepLeavesOneGap() {
         CrashPoint.sweep((world, crash) -> {
             mirrored(world);

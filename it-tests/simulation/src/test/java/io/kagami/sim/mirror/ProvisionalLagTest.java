@@ -95,6 +95,7 @@ class ProvisionalLagTest {
     }
 
     @Test
+    @Tag("full")
     void anotherRowIsFlushedOnAllReplicas() {
         simulate(1, 2, world -> {
             fallBehind(world);

@@ -27,6 +27,7 @@ class RecopyGuardTest {
     }
 
     @Test
+    @Tag("full")
     void noCommandOrRestartEndsTheGuardButCatchingUpDoes() {
         MirrorWorld.simulate(1, 3, Map.of(), world -> {
             world.source.produce(Stops.mirrored(world), 100);

@@ -341,6 +341,7 @@ class SourceTailTest {
     }
 
     @Test
+    @Tag("full")
     void aBatchThatIsReplacedWhileItIsSavedIsNoticed() {
         simulate(1, () -> {
             mirror();
@@ -567,6 +568,7 @@ class SourceTailTest {
     }
 
     @Test
+    @Tag("full")
     void aFailedPushHidesNoOtherRecordsAtItsOffsets() {
         simulate(1, () -> {
             mirror();

@@ -302,6 +302,7 @@ class UnreadDeletionTest extends PartitionScenarios {
     }
 
     @Test
+    @Tag("full")
     void aCrashAtAnyTimeLeavesTheFileAndOneEntry() {
         simulate(6, 1, () -> {
             commit(GROUP, 6);

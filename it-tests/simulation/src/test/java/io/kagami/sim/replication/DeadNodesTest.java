@@ -52,6 +52,7 @@ class DeadNodesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void aKilledVoterIsFencedAtOnce(boolean leader) {
         simulate(3, world -> assertFencedAtOnce(world, voter(world, leader)));
     }
