@@ -100,6 +100,34 @@ class SalvageTest {
         }
     }
 
+    @Test
+    void theMarkersOfItsOpenTransactionsFollowTheRange() {
+        List<ByteBuffer> batches = List.of(
+                transactional(0, 1).build(),
+                transactional(1, 1).control(1).build(),
+                transactional(2, 2).build(),
+                transactional(3, 3).build(),
+                transactional(4, 1).build(),
+                transactional(5, 1).control(0).build(),
+                transactional(6, 2).control(0).build(),
+                transactional(7, 2).build(),
+                transactional(8, 2).control(1).build(),
+                transactional(9, 3).control(1).build());
+        try (FileLogDirectory directory = open(new FileDisk())) {
+            batches.forEach(each -> directory.get(NAME).orElseThrow().appendMirrored(each.duplicate()));
+
+            assertThat(directory.salvage(NAME, 0, 4).orElseThrow().path())
+                    .hasBinaryContent(TestBatches.join(Stream.of(0, 1, 2, 3, 6, 9)
+                                    .map(batches::get)
+                                    .toArray(ByteBuffer[]::new))
+                            .array());
+        }
+    }
+
+    private static TestBatches.Builder transactional(long offset, long producerId) {
+        return batch().offset(offset).producer(producerId, 0, 0).transactional();
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
     void oldFormatsAreCopiedAsTheyAre(int magic) throws IOException {

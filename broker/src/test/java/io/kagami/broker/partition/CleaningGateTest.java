@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The holds of the consistent cut. */
+/** The holds of the consistent cut, and of records that no comparison has covered. */
 class CleaningGateTest {
     private static final Uuid ID = new Uuid(7, 8);
     private static final CutHold HOLD = new CutHold(5, 6, 2);
@@ -91,5 +91,18 @@ class CleaningGateTest {
         mirror(5, true);
 
         assertThat(hold(0)).isEqualTo(CutHold.NONE);
+    }
+
+    @Test
+    void aRecordStaysUntilAComparisonHasBegunAfterItsAppend() {
+        mirror(Registration.VERSION, false);
+        gate.onCompared(ID, List.of(5L));
+        assertThat(gate.comparedEnd(ID, 0)).isZero();
+
+        gate.onCompared(ID, List.of(9L, 4L));
+        assertThat(gate.comparedEnd(ID, 0)).isEqualTo(5);
+        assertThat(gate.comparedEnd(ID, 1))
+                .as("a partition that was added since")
+                .isZero();
     }
 }

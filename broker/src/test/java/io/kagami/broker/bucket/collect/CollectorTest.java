@@ -162,10 +162,13 @@ class CollectorTest {
         return point;
     }
 
-    @Test
-    void anUnreadablePointKeepsThePinOfWhatItMayHaveInherited() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aPointKeepsThePinOfWhatItMayHaveInherited(boolean unreadable) throws IOException {
         history.recover(history.run(30, true), "b").run(2, true);
-        store.objects.put(points.list("b").get(0).path(), new byte[] {1});
+        if (unreadable) {
+            store.objects.put(points.list("b").get(0).path(), new byte[] {1});
+        }
 
         new Collector(store, "b", StoredHistory.INTERVAL_MS, HISTORY * StoredHistory.INTERVAL_MS, KeyWindow.CAPACITY)
                 .run();
