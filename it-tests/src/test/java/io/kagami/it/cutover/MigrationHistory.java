@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -40,6 +41,10 @@ final class MigrationHistory {
     private final boolean kills;
     private final Queue<Op> ops = new ConcurrentLinkedQueue<>();
     private final Queue<Activity> activities = new ConcurrentLinkedQueue<>();
+
+    /** When each reader on Kafka got its partitions. */
+    private final Map<String, Long> assignedOnKafka = new ConcurrentHashMap<>();
+
     private final Queue<String> errors = new ConcurrentLinkedQueue<>();
 
     MigrationHistory(String topic, boolean kills) {
@@ -98,6 +103,9 @@ final class MigrationHistory {
 
         void assigned(int partition, long time) {
             readers.put(partition, name + "@" + time);
+            if (side == Side.KAFKA) {
+                assignedOnKafka.put(readers.get(partition), time);
+            }
             positions.remove(partition);
             activities.add(new Activity(group, side, time));
         }
@@ -222,12 +230,14 @@ final class MigrationHistory {
         Announce.say("%s read %d uncommitted records again".formatted(group, repeated.size()));
     }
 
+    /** On Kafka, a commit must precede the assignment: librdkafka repeats one that met the rebalance, and may fetch the offsets first. */
     private boolean wasCommitted(Op.Poll poll) {
+        long before = assignedOnKafka.getOrDefault(poll.reader(), poll.from());
         return all(Op.Commit.class)
                 .anyMatch(commit -> commit.group().equals(poll.group())
                         && commit.partition() == poll.partition()
                         && commit.offset() >= poll.next()
-                        && commit.to() < poll.from());
+                        && commit.to() < before);
     }
 
     private void readLog(ClientProperties cluster) {
