@@ -12,6 +12,7 @@ import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.meters.MirrorMeters;
+import io.kagami.mirror.ports.BackupPoints;
 import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.FailoverStore;
 import io.kagami.mirror.ports.InternalRecords;
@@ -23,6 +24,7 @@ import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.mirror.ports.LocalPushes;
 import io.kagami.mirror.ports.LossLedger;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.ports.SavedRanges;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.EffectiveConfigs;
@@ -101,6 +103,14 @@ public sealed class MirrorContext permits LeaderContext {
 
     public InternalRecords internalRecords() {
         return ports.internalRecords();
+    }
+
+    public SavedRanges saved() {
+        return ports.saved();
+    }
+
+    public BackupPoints points() {
+        return ports.points();
     }
 
     public LocalPushes pushes() {

@@ -141,7 +141,9 @@ public final class MirrorFixture {
                 port(LocalPushes.class, pushes),
                 null,
                 port(FailoverStore.class, failovers),
-                port(InternalRecords.class, internalRecords));
+                port(InternalRecords.class, internalRecords),
+                null,
+                null);
         mirror = new LeaderContext(
                 "m",
                 new Settings(MirrorConfig.parse(configs), EngineOptions.DEFAULT),

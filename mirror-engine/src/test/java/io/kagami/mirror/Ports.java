@@ -21,7 +21,7 @@ public final class Ports {
                 "m",
                 null,
                 loop,
-                new BrokerPorts(null, cluster, null, null, groups, null, null, null, failovers, null),
+                new BrokerPorts(null, cluster, null, null, groups, null, null, null, failovers, null, null, null),
                 null);
     }
 

@@ -146,6 +146,7 @@ public final class MirrorMessages {
      * @param offsetGap the offsets that a failover skips, or null for an estimate. It needs the option {@code offset-gap}, which an earlier release refuses.
      * @param latestOffsets stands for the option {@code latest-offsets}, which earlier releases would refuse although they do what it asks
      * @param overrides the options {@code covered-offsets} and {@code no-offset-gap}, of which the same is true
+     * @param toTimeMs the time to which an undo returns the topics, or null
      */
     public record MirrorTopicsRequest(
             String mirror,
@@ -157,7 +158,8 @@ public final class MirrorMessages {
             @Tag(2) Long maxLagMs,
             @Tag(3) Long offsetGap,
             @Tag(4) boolean latestOffsets,
-            @Tag(5) List<String> overrides)
+            @Tag(5) List<String> overrides,
+            @Tag(6) Long toTimeMs)
             implements MirrorRequest {
         /** Begins the option that carries {@code timeoutMs} to and from releases without that field. */
         public static final String TIMEOUT_OPTION = "timeout-ms=";
@@ -204,6 +206,46 @@ public final class MirrorMessages {
                     offsetGap,
                     latestOffsets,
                     List.of());
+        }
+
+        public MirrorTopicsRequest(
+                String mirror,
+                List<String> topics,
+                List<String> exclude,
+                List<String> options,
+                String operationId,
+                Long timeoutMs,
+                Long maxLagMs,
+                Long offsetGap,
+                boolean latestOffsets,
+                List<String> overrides) {
+            this(
+                    mirror,
+                    topics,
+                    exclude,
+                    options,
+                    operationId,
+                    timeoutMs,
+                    maxLagMs,
+                    offsetGap,
+                    latestOffsets,
+                    overrides,
+                    null);
+        }
+
+        public MirrorTopicsRequest withToTime(Long timeMs) {
+            return new MirrorTopicsRequest(
+                    mirror,
+                    topics,
+                    exclude,
+                    options,
+                    operationId,
+                    timeoutMs,
+                    maxLagMs,
+                    offsetGap,
+                    latestOffsets,
+                    overrides,
+                    timeMs);
         }
 
         public MirrorTopicsRequest withOverrides(List<String> others) {

@@ -86,7 +86,8 @@ public enum PrivateApi {
     DESCRIBE_SCRUB(10030, 0, ScrubRequest.class, ScrubResponse.class),
     DESCRIBE_NODE_VERSIONS(10031, 0, NodeVersionsRequest.class, NodeVersionsResponse.class),
     SALVAGE_MIRROR_TOPICS(10032, 0, MirrorTopicsRequest.class, MirrorResponse.class),
-    IMPORT_USERS(10033, 0, ImportUsersRequest.class, ImportUsersResponse.class);
+    IMPORT_USERS(10033, 0, ImportUsersRequest.class, ImportUsersResponse.class),
+    UNDO_MIRROR_TOPICS(10034, 0, MirrorTopicsRequest.class, MirrorResponse.class);
 
     private static final PrivateApi[] VALUES = values();
 
@@ -139,6 +140,7 @@ public enum PrivateApi {
                 || key == STOP_MIRROR_TOPICS.key
                 || key == RESTORE_MIRROR_TOPICS.key
                 || key == PUSH_MIRROR_TOPICS.key
-                || key == HAND_OVER_MIRROR_TOPICS.key;
+                || key == HAND_OVER_MIRROR_TOPICS.key
+                || key == UNDO_MIRROR_TOPICS.key;
     }
 }

@@ -26,6 +26,7 @@ import io.kagami.broker.mirror.ports.CoordinatorRecords;
 import io.kagami.broker.mirror.ports.LocalBroker;
 import io.kagami.broker.mirror.ports.MirrorChanges;
 import io.kagami.broker.mirror.ports.SalvageLoop;
+import io.kagami.broker.mirror.retain.ClusterSavedRanges;
 import io.kagami.broker.mirror.retain.OffloadedRanges;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.mirror.state.StateStore;
@@ -46,6 +47,7 @@ import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.peer.CoordinatorCalls;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.PushCalls;
+import io.kagami.mirror.ports.BackupPoints;
 import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.ports.LocalCluster;
@@ -113,6 +115,7 @@ public final class BrokerMirrors implements AutoCloseable {
             CoordinatorGroups groups,
             NodeCheck nodes,
             Optional<OffloadedRanges> offloaded,
+            BackupPoints points,
             Options options,
             MeterRegistry registry) {
         this.cluster = node.cluster();
@@ -145,7 +148,9 @@ public final class BrokerMirrors implements AutoCloseable {
                         pushes,
                         states.lags(),
                         states.failovers(),
-                        new CoordinatorRecords()),
+                        new CoordinatorRecords(),
+                        new ClusterSavedRanges(),
+                        points),
                 calls::on,
                 options.engine().get(),
                 options.credentials(),
@@ -168,9 +173,10 @@ public final class BrokerMirrors implements AutoCloseable {
             CoordinatorGroups groups,
             NodeCheck nodes,
             Optional<OffloadedRanges> offloaded,
+            BackupPoints points,
             Options options,
             MeterRegistry registry) {
-        BrokerMirrors mirrors = new BrokerMirrors(node, metadata, groups, nodes, offloaded, options, registry);
+        BrokerMirrors mirrors = new BrokerMirrors(node, metadata, groups, nodes, offloaded, points, options, registry);
         mirrors.awaitStates();
         node.cluster().listen(mirrors::onChange);
         return mirrors;

@@ -34,6 +34,7 @@ import io.kagami.broker.mirror.ports.QuotasPort;
 import io.kagami.broker.mirror.retain.OffloadedRanges;
 import io.kagami.broker.mirror.retain.RetainLoop;
 import io.kagami.broker.mirror.shard.ShardContext;
+import io.kagami.broker.mirror.undo.BucketPoints;
 import io.kagami.broker.monitoring.metrics.Scrape;
 import io.kagami.broker.network.SocketServer;
 import io.kagami.broker.network.api.ApiVersionsHandler;
@@ -235,6 +236,9 @@ public final class RequestHandlers {
                         groups.local(),
                         nodes,
                         offloaded,
+                        started.add(
+                                "backup points",
+                                new BucketPoints(cluster, storage.reads().map(BucketReads::store))),
                         options.mirrorOptions(credentials),
                         registry));
         groups.failovers().probeSourcesWith(mirrors::sourceResponds);

@@ -23,6 +23,7 @@ import io.kagami.cli.mirrors.role.RecoverAction;
 import io.kagami.cli.mirrors.role.RestoreAction;
 import io.kagami.cli.mirrors.role.ResumeAction;
 import io.kagami.cli.mirrors.role.StartAction;
+import io.kagami.cli.mirrors.role.UndoAction;
 import io.kagami.cli.salvage.SalvageAction;
 import io.kagami.cli.view.Screen;
 import java.util.Collection;
@@ -52,7 +53,7 @@ public final class MirrorsCommand implements Callable<Integer> {
             Map.entry("Set up", List.of("plan", "create", "apply", "start")),
             Map.entry("Watch", List.of("list", "describe", "check", "verify")),
             Map.entry("Switch", List.of("forward", "drain", "failover", "receipt")),
-            Map.entry("Return", List.of("salvage", "restore", "push", "handover")),
+            Map.entry("Return", List.of("salvage", "restore", "push", "handover", "undo")),
             Map.entry("Manage", List.of("pause", "resume", "recover", "operations", "wait", "delete")));
 
     /** The words that other tools use for a subcommand. */
@@ -80,6 +81,7 @@ public final class MirrorsCommand implements Callable<Integer> {
         ACTIONS.put("restore", RestoreAction::new);
         ACTIONS.put("push", PushAction::new);
         ACTIONS.put("handover", HandoverAction::new);
+        ACTIONS.put("undo", UndoAction::new);
         ACTIONS.put("delete", DeleteAction::new);
         ACTIONS.put("operations", OperationsAction::new);
         ACTIONS.put("wait", WaitAction::new);

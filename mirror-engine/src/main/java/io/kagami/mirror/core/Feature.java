@@ -61,7 +61,9 @@ public enum Feature {
     /** A topic lists the overrides that stand in for the broker defaults of excluded keys. */
     SUBSTITUTE_CONFIGS(8),
     /** A push by a pattern spares the unrelated topics of its target. */
-    PUSH_ORIGINS(8);
+    PUSH_ORIGINS(8),
+    /** An undo, the appending of a tail, and the groups in a ledger entry. */
+    UNDO(8);
 
     private final int metadataVersion;
 

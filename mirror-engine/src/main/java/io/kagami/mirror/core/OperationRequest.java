@@ -5,13 +5,19 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A start, stop, drain, restore, push or handover. A repeated request finds the operation of the first by its id.
+ * A start, stop, drain, restore, push, handover or undo. A repeated request finds the operation of the first by its id.
  *
  * @param timeoutMs how long a drain waits
  * @param offsetGap with {@link Permit#OFFSET_GAP}, the offsets to skip, or {@code OffsetGap.AUTO}; otherwise 0
+ * @param toTimeMs with {@link Permit#TO_POINT}, the time to which an undo returns; otherwise 0
  */
 public record OperationRequest(
-        String id, MirrorOperation.Kind kind, TopicRequest selection, long timeoutMs, long offsetGap) {
+        String id, MirrorOperation.Kind kind, TopicRequest selection, long timeoutMs, long offsetGap, long toTimeMs) {
+    public OperationRequest(
+            String id, MirrorOperation.Kind kind, TopicRequest selection, long timeoutMs, long offsetGap) {
+        this(id, kind, selection, timeoutMs, offsetGap, 0);
+    }
+
     public OperationRequest(String id, MirrorOperation.Kind kind, TopicRequest selection, long timeoutMs) {
         this(id, kind, selection, timeoutMs, 0);
     }
@@ -47,12 +53,17 @@ public record OperationRequest(
     }
 
     public OperationRequest withOffsetGap(long offsets) {
-        return new OperationRequest(id, kind, selection, timeoutMs, offsets);
+        return new OperationRequest(id, kind, selection, timeoutMs, offsets, toTimeMs);
     }
 
     public OperationRequest withPermits(Set<Permit> permits) {
         return new OperationRequest(
-                id, kind, new TopicRequest(selection.topics(), selection.exclude(), permits), timeoutMs, offsetGap);
+                id,
+                kind,
+                new TopicRequest(selection.topics(), selection.exclude(), permits),
+                timeoutMs,
+                offsetGap,
+                toTimeMs);
     }
 
     public boolean isDryRun() {
@@ -66,9 +77,11 @@ public record OperationRequest(
                 && TopicSelector.of(selection.topics(), selection.exclude()).matches(topic);
     }
 
-    /** The topics of a push or a handover are resolved on arrival, so a repeated request can name other ones. */
+    /** The topics of a push, a handover or an undo are resolved on arrival, so a repeated request can name other ones. */
     public boolean repeats(OperationRequest first) {
-        return (kind == MirrorOperation.Kind.PUSH || kind == MirrorOperation.Kind.HANDOVER)
+        return (kind == MirrorOperation.Kind.PUSH
+                        || kind == MirrorOperation.Kind.HANDOVER
+                        || kind == MirrorOperation.Kind.UNDO)
                 ? kind == first.kind && selection.permits().equals(first.selection.permits())
                 : equals(first);
     }

@@ -45,6 +45,14 @@ public enum Permit {
     STORED_MODE("stored-mode"),
     /** Marks a failover whose offset gap comes from the mirror's configs. It is not a command option. */
     STORED_GAP("stored-gap"),
+    /** Marks the stop, the push and the handover of an undo. It is not a command option. This and the next are stored from format version 10. */
+    UNDO("undo"),
+    /** Marks an undo that returns to a point of the backup. It is not a command option. */
+    TO_POINT("to-point"),
+    /** A salvage appends the tail to the topic instead of writing files. This and the next two are never stored. */
+    APPEND("append"),
+    SKIP_TRANSACTIONS("skip-transactions"),
+    APPEND_TRANSACTIONS("append-transactions"),
     /** Report what the command would do and change nothing. It is never stored. */
     DRY_RUN("dry-run");
 

@@ -10,6 +10,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FinalLog;
 import io.kagami.mirror.status.TotalLag;
 import io.kagami.mirror.sync.acls.core.SourceLogins;
+import io.kagami.mirror.undo.core.LogRewrite;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
@@ -93,6 +94,9 @@ public interface CoordinatorCalls {
 
     /** For partitions whose stop skips offsets. It omits those for which no gap is stored. Requires format version 8. */
     CompletionStage<Map<MirrorPartition, OffsetGap>> gapsOf(List<MirrorPartition> partitions);
+
+    /** For partitions whose stop belongs to an undo. It omits those whose logs stay as they are. Requires format version 10. */
+    CompletionStage<Map<MirrorPartition, LogRewrite>> rewritesOf(List<MirrorPartition> partitions);
 
     /** All partitions of these topics that the caller leads are writable. */
     CompletionStage<Void> writable(List<String> topics);

@@ -11,4 +11,6 @@ public record BrokerPorts(
         LocalPushes pushes,
         LagStore lags,
         FailoverStore failovers,
-        InternalRecords internalRecords) {}
+        InternalRecords internalRecords,
+        SavedRanges saved,
+        BackupPoints points) {}

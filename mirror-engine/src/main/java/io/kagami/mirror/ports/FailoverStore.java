@@ -23,7 +23,10 @@ public interface FailoverStore {
         /** A write requires format version 9. */
         TAILS(3),
         /** A write requires format version 10. */
-        MISSING_TOPICS(4);
+        MISSING_TOPICS(4),
+        /** A write requires format version 10, as does one of the next. */
+        UNDOS(5),
+        APPENDS(6);
 
         private final int code;
 

@@ -54,6 +54,12 @@ public interface LossLedger {
     /** Counts the unacknowledged entries that match, by kind. It reads the whole ledger. */
     CompletionStage<Map<LedgerEntry.Kind, Long>> countUnacknowledged(Predicate<LedgerEntry> which);
 
+    /** The unacknowledged entries that match, oldest first. It reads the whole ledger. */
+    CompletionStage<List<LedgerEntry>> unacknowledged(Predicate<LedgerEntry> which);
+
+    /** Acknowledges the mirror's entries that match. It reads the whole ledger. */
+    CompletionStage<Void> acknowledge(String mirror, Predicate<LedgerEntry> which);
+
     /** Damage that a replica has not repaired, and unacknowledged losses by damage, by topic. The internal topics share the empty name. */
     CompletionStage<Map<String, List<Notice>>> damage(Wait wait);
 

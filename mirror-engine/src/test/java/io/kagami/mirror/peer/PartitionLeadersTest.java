@@ -84,7 +84,7 @@ class PartitionLeadersTest {
                 "m",
                 new Settings(MirrorConfig.parse(Map.of("bootstrap.servers", "a:1")), EngineOptions.DEFAULT),
                 loop,
-                new BrokerPorts(null, cluster, null, null, null, null, null, null, null, null),
+                new BrokerPorts(null, cluster, null, null, null, null, null, null, null, null, null, null),
                 null);
         return new PartitionLeaders(mirror, port(MirrorPeers.class, "on", arguments -> {
             timeoutsMs.add((Long) arguments[3]);

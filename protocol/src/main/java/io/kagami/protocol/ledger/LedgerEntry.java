@@ -1,5 +1,8 @@
 package io.kagami.protocol.ledger;
 
+import java.util.Collections;
+import java.util.Map;
+import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -13,6 +16,7 @@ import org.apache.kafka.common.Uuid;
  * @param action what was done, a sentence
  * @param salvaged where the bytes are, or null
  * @param object the key of the lost object if a {@code DAMAGED} entry is about offloaded batches, or null
+ * @param groups for an {@code UNREAD_DELETED} entry, the first unread offset of each group that the deletion has passed
  */
 public record LedgerEntry(
         long timeMs,
@@ -27,7 +31,61 @@ public record LedgerEntry(
         long bytes,
         String action,
         Salvaged salvaged,
-        String object) {
+        String object,
+        Map<String, Long> groups) {
+    public LedgerEntry {
+        groups = groups == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(groups));
+    }
+
+    public LedgerEntry(
+            long timeMs,
+            String mirror,
+            String topic,
+            Uuid topicId,
+            int partition,
+            Kind kind,
+            long firstOffset,
+            long lastOffset,
+            long mark,
+            long bytes,
+            String action,
+            Salvaged salvaged,
+            String object) {
+        this(
+                timeMs,
+                mirror,
+                topic,
+                topicId,
+                partition,
+                kind,
+                firstOffset,
+                lastOffset,
+                mark,
+                bytes,
+                action,
+                salvaged,
+                object,
+                Map.of());
+    }
+
+    public LedgerEntry withGroups(Map<String, Long> passed) {
+        return new LedgerEntry(
+                timeMs,
+                mirror,
+                topic,
+                topicId,
+                partition,
+                kind,
+                firstOffset,
+                lastOffset,
+                mark,
+                bytes,
+                action,
+                salvaged,
+                object,
+                passed);
+    }
+
     /** What happened. */
     public enum Kind {
         /** The source removed records before they were copied. */
@@ -64,7 +122,9 @@ public record LedgerEntry(
         /** A second copy of {@code TAIL_SALVAGED} or {@code TARGET_SALVAGED} records, saved before a push recreated their topic. */
         TAIL_BACKUP,
         /** Records that only the target of a push had, saved before its topic was recreated. */
-        TARGET_SALVAGED
+        TARGET_SALVAGED,
+        /** Records that an undo has removed, because they were written after its point. The mark is the stop id. */
+        UNDONE
     }
 
     /** Whether a command has found that the copy differs or may differ. Such an entry fails a check until it is repaired or acknowledged. */

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -45,6 +46,13 @@ public final class LedgerJson {
         map.put("salvaged", entry.salvaged() == null ? null : salvaged(entry.salvaged()));
         if (entry.object() != null) {
             map.put("object", entry.object());
+        }
+        if (!entry.groups().isEmpty()) {
+            map.put(
+                    "groups",
+                    entry.groups().entrySet().stream()
+                            .map(group -> new TreeMap<>(Map.of("group", group.getKey(), "offset", group.getValue())))
+                            .toList());
         }
         return JsonText.write(map);
     }
@@ -217,7 +225,11 @@ public final class LedgerJson {
                                 s -> new Salvaged(
                                         s.integer("broker"), s.text("path"), s.text("sha256"), s.number("bytes")))
                         : null,
-                in.has("object") ? in.text("object") : null);
+                in.has("object") ? in.text("object") : null,
+                in.has("groups")
+                        ? in.list("groups", group -> Map.entry(group.text("group"), group.number("offset"))).stream()
+                                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue))
+                        : Map.of());
     }
 
     /** @throws IllegalStateException when the text is no receipt that this program knows */

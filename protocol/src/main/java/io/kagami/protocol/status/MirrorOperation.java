@@ -6,7 +6,7 @@ import io.kagami.protocol.platform.Platform;
 import java.util.HexFormat;
 
 /**
- * The state of a start, stop, drain, restore, push or handover.
+ * The state of a start, stop, drain, restore, push, handover or undo.
  *
  * @param done the topics that have completed the current state; at the end, those that have succeeded
  * @param idleMs since the last progress
@@ -33,6 +33,7 @@ public record MirrorOperation(
         RESTORE,
         PUSH,
         HANDOVER,
+        UNDO,
         UNKNOWN
     }
 
@@ -55,6 +56,8 @@ public record MirrorOperation(
         COMPARING,
         /** The topics are read-only: pushes and compares the rest, commits the group offsets and restores the configs. */
         HANDING_OVER,
+        /** Runs the steps of an undo, which {@code waitingFor} names. */
+        UNDOING,
         SUCCEEDED,
         /** For at least one topic. */
         FAILED,
@@ -69,7 +72,7 @@ public record MirrorOperation(
             return !isFinal()
                     && (next == this
                             || switch (next) {
-                                case STARTING, PREPARING, COMPARING -> this == CHECKING;
+                                case STARTING, PREPARING, COMPARING, UNDOING -> this == CHECKING;
                                 case HANDING_OVER -> this == CHECKING || this == COMPARING;
                                 case DRAINING -> this == CHECKING || this == SYNCING;
                                 case SYNCING -> this == DRAINING;

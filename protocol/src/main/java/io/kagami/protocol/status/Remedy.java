@@ -350,6 +350,14 @@ public enum Remedy {
                     + " If the target is lost and the operation has ended, `kagami mirrors push NAME --topics TOPICS --off --force` ends the push"),
     AWAIT_HANDOVER(
             "Repeat the handover with the names of its topics to wait for it. If the target is lost, `kagami mirrors push NAME --topics TOPICS --off --force` makes the topic writable again"),
+    UNDO_TO_POINT("To undo bad records or a group reset, add --to with a time before the mistake"),
+    UNDO_AGAIN("Fix the cause, then repeat the undo, which continues where it has ended"),
+    SELECT_SHARING_TOPICS("Add them to --topics, or add --force if their transactions may become partial"),
+    RECOVER_POINT("See the exceptions in docs/mirror/undo.md"),
+    FAIL_BACK("To return it to Kafka, see docs/mirror/failback.md"),
+    START_NODE("Start that node, or accept the loss of its file, and repeat the undo"),
+    CHOOSE_TRANSACTIONS(
+            "Add --transactions=skip if they were computed from other topics, or --transactions=append if their producer will not send them again"),
     ADD_DISK_SPACE("Add disk space, mirror fewer topics, or set a later start position");
 
     /**

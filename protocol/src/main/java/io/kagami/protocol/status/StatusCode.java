@@ -1078,6 +1078,51 @@ public enum StatusCode {
             DIFFERS,
             "the topic is created on the target (partitions: {partitions}, replication factor: {replicas})< with {configs}>"),
     PUSH_ORIGIN(DIFFERS, "this cluster's topic has not come from the target, but was {origin}"),
+    UNDO_NOTHING(
+            DIFFERS,
+            "Kagami has no records or configs of the topic that a mistake on the source has removed",
+            Remedy.UNDO_TO_POINT),
+    UNDO_OF_STOPPED(
+            DIFFERS,
+            "the topic has been failed over, so applications may be using it on this cluster",
+            Remedy.FAIL_BACK),
+    UNDO_IMPOSSIBLE(DIFFERS, "the topic cannot be undone: {reason}", Remedy.RECOVER_POINT),
+    UNDO_NO_POINT(DIFFERS, "no point of the backup can be used: {reason}"),
+    UNDO_FILE_UNAVAILABLE(
+            DIFFERS,
+            "the deleted records are in a file on node {node}, which cannot be read: {reason}",
+            Remedy.START_NODE),
+    UNDO_SHARES_TRANSACTIONS(TEARS, "the same transactional producers write to {others}", Remedy.SELECT_SHARING_TOPICS),
+    UNDO_UNFINISHED(
+            DIFFERS,
+            "the undo has not finished, so keep the topic's applications stopped<: {reason}>",
+            Remedy.UNDO_AGAIN),
+    UNDO_NOT_BEGUN(DIFFERS, "nothing was changed, because {reason}"),
+    UNDO_STEP(DIFFERS, "step {number} of {steps}: {step}< ({detail})>"),
+    UNDO_APPLICATIONS(
+            DIFFERS, "stop the topic's producers< and all members of the groups {groups}>; the undo waits for that"),
+    UNDO_RESTORES(DIFFERS, "the topic {mistake} on the source; records that return at their offsets: {records}"),
+    UNDO_APPENDS(DIFFERS, "records that were written to the source since, and that follow at new offsets: {records}"),
+    UNDO_MOVES_PARTITIONS(
+            DIFFERS,
+            "the source's new topic has {source} partitions and the old one had {destination}, so appended keys may be in other partitions than before"),
+    UNDO_TO_POINT(
+            DIFFERS, "the topic and its groups return to {time}; later records that leave it, and are kept: {records}"),
+    UNDO_CONFIGS(DIFFERS, "the source's topic gets {configs}"),
+    UNDO_REWINDS(REPEATS, "these groups move back, and read records again: {groups}"),
+    UNDO_KEEPS_HISTORY(
+            DIFFERS, "Kagami keeps its longer history and its own retention, and the source gets only what it retains"),
+    UNDO_RECREATES(
+            DIFFERS,
+            "the source's topic is deleted and created again, unless it lacks nothing; its ID and the placement of its replicas change"),
+    UNDONE(DIFFERS, "the source has the records and the group offsets; start the topic's applications there"),
+    TAIL_APPENDED(
+            DIFFERS,
+            "records of the source's tail that are appended to the topic: {records}<; skipped records of transactions: {skipped}>"),
+    TAIL_HAS_TRANSACTIONS(
+            DIFFERS,
+            "the tail has transactions that applications may have computed again, so it was not appended",
+            Remedy.CHOOSE_TRANSACTIONS),
     PUSH_RECREATES(
             LOSES,
             "the target's own records are salvaged, and then its topic is deleted and created again, because {reason}"),

@@ -124,6 +124,9 @@ public record OperationTable(Map<String, List<StoredOperation>> byMirror) {
             if (selection.permits().contains(Permit.OFFSET_GAP)) {
                 out.int64(operation.request().offsetGap());
             }
+            if (selection.permits().contains(Permit.TO_POINT)) {
+                out.int64(operation.request().toTimeMs());
+            }
         }
     }
 
@@ -157,8 +160,11 @@ public record OperationTable(Map<String, List<StoredOperation>> byMirror) {
                 new TopicRequest(in.list(in::string), in.list(in::string), ClusterRecordCodec.readPermits(in));
         long timeoutMs = in.int64();
         long offsetGap = selection.permits().contains(Permit.OFFSET_GAP) ? in.int64() : 0;
+        long toTimeMs = selection.permits().contains(Permit.TO_POINT) ? in.int64() : 0;
         return new StoredOperation(
-                status, new OperationRequest(status.id(), status.kind(), selection, timeoutMs, offsetGap), index);
+                status,
+                new OperationRequest(status.id(), status.kind(), selection, timeoutMs, offsetGap, toTimeMs),
+                index);
     }
 
     private static void writeLoss(ByteWriter out, FailoverLoss loss) {

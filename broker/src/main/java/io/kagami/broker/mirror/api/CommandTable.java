@@ -115,6 +115,8 @@ public final class CommandTable {
                 watched(onMirror(ALTER), "mirror.push", withAccess(MirrorTopicsRequest.class, to.pushes::push));
             case HAND_OVER_MIRROR_TOPICS ->
                 watched(onMirror(ALTER), "mirror.handover", withAccess(MirrorTopicsRequest.class, to.pushes::handOver));
+            case UNDO_MIRROR_TOPICS ->
+                watched(onMirror(ALTER), "mirror.undo", withAccess(MirrorTopicsRequest.class, to.pushes::undo));
             case FORWARD_MIRROR_TOPICS ->
                 watched(onMirror(ALTER), "mirror.forward", on(MirrorTopicsRequest.class, to.mirrors::forward));
             case SALVAGE_MIRROR_TOPICS ->

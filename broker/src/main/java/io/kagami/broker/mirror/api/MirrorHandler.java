@@ -151,8 +151,20 @@ public final class MirrorHandler {
     }
 
     CompletionStage<MirrorResponse> salvage(MirrorTopicsRequest request) {
-        Set<Permit> permits = validate(PrivateApi.SALVAGE_MIRROR_TOPICS, request);
-        if (!cluster.image().brokers().supports(Feature.SOURCE_TAIL)) {
+        Set<Permit> permits = validate(
+                PrivateApi.SALVAGE_MIRROR_TOPICS,
+                request,
+                Permit.APPEND,
+                Permit.SKIP_TRANSACTIONS,
+                Permit.APPEND_TRANSACTIONS,
+                Permit.DRY_RUN);
+        require(
+                permits.isEmpty() || permits.contains(Permit.APPEND),
+                "The other options of a salvage need the option append.");
+        require(
+                !permits.containsAll(Set.of(Permit.SKIP_TRANSACTIONS, Permit.APPEND_TRANSACTIONS)),
+                "Give only one of the options skip-transactions and append-transactions.");
+        if (!cluster.image().brokers().supports(permits.isEmpty() ? Feature.SOURCE_TAIL : Feature.UNDO)) {
             throw new Refused(
                     Errors.UNSUPPORTED_VERSION.code(),
                     "A salvage needs the same release on every node. Finish the upgrade first.");

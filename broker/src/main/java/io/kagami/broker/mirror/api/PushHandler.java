@@ -64,6 +64,10 @@ public final class PushHandler {
         return run(Kind.HANDOVER, request, permits, access, timeoutMs);
     }
 
+    CompletionStage<MirrorResponse> undo(MirrorTopicsRequest request, Access access) {
+        throw new UnsupportedOperationException();
+    }
+
     static long timeoutMs(MirrorTopicsRequest handover) {
         return Objects.requireNonNullElse(handover.timeoutMs(), HANDOVER_TIMEOUT_MS);
     }

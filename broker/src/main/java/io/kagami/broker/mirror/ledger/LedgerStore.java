@@ -12,6 +12,7 @@ import io.kagami.broker.network.check.NodeCheck;
 import io.kagami.broker.partition.shard.ShardRouter;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.ports.LossLedger;
+import io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.LedgerJson;
@@ -32,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -213,33 +215,58 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
 
     @Override
     public CompletionStage<Map<LedgerEntry.Kind, Long>> countUnacknowledged(Predicate<LedgerEntry> which) {
-        return countUnacknowledged(which, 0, new EnumMap<>(LedgerEntry.Kind.class));
+        Map<LedgerEntry.Kind, Long> counted = new EnumMap<>(LedgerEntry.Kind.class);
+        return forEachUnacknowledged(which, 0, (id, entry) -> counted.merge(entry.kind(), 1L, Long::sum))
+                .thenApply(done -> counted);
     }
 
-    private CompletionStage<Map<LedgerEntry.Kind, Long>> countUnacknowledged(
-            Predicate<LedgerEntry> which, long fromOffset, Map<LedgerEntry.Kind, Long> counted) {
+    @Override
+    public CompletionStage<List<LedgerEntry>> unacknowledged(Predicate<LedgerEntry> which) {
+        List<LedgerEntry> entries = new ArrayList<>();
+        return forEachUnacknowledged(which, 0, (id, entry) -> entries.add(entry))
+                .thenApply(done -> entries);
+    }
+
+    @Override
+    public CompletionStage<Void> acknowledge(String mirror, Predicate<LedgerEntry> which) {
+        List<Uuid> ids = new ArrayList<>();
+        return forEachUnacknowledged(which.and(entry -> entry.mirror().equals(mirror)), 0, (id, entry) -> ids.add(id))
+                .thenCompose(done -> {
+                    CompletionStage<?> stored = CompletableFuture.completedFuture(null);
+                    for (int from = 0; from < ids.size(); from += AcknowledgeMirrorLedgerRequest.ENTRIES_MAX) {
+                        List<Uuid> some = List.copyOf(ids.subList(
+                                from, Math.min(ids.size(), from + AcknowledgeMirrorLedgerRequest.ENTRIES_MAX)));
+                        stored = stored.thenCompose(previous -> acknowledge(mirror, some));
+                    }
+                    return stored.thenAccept(last -> {});
+                });
+    }
+
+    /** Visits the matching entries and their IDs, one page at a time. */
+    private CompletionStage<Void> forEachUnacknowledged(
+            Predicate<LedgerEntry> which, long fromOffset, BiConsumer<Uuid, LedgerEntry> visitor) {
         if (fromOffset < 0) {
-            return CompletableFuture.completedFuture(counted);
+            return CompletableFuture.completedFuture(null);
         }
         return read(fromOffset, false)
                 .thenComposeAsync(
                         page -> {
                             List<Uuid> ids = new ArrayList<>();
-                            List<LedgerEntry.Kind> kinds = new ArrayList<>();
+                            List<LedgerEntry> entries = new ArrayList<>();
                             page.lines().forEach(line -> {
                                 LedgerEntry entry = LedgerJson.readEntry(line.text());
                                 if (which.test(entry)) {
                                     ids.add(LedgerIds.hash(line.text()));
-                                    kinds.add(entry.kind());
+                                    entries.add(entry);
                                 }
                             });
                             return states(ids).thenCompose(states -> {
                                 for (int i = 0; i < states.size(); i++) {
                                     if (states.get(i).acknowledgedAtMs() < 0) {
-                                        counted.merge(kinds.get(i), 1L, Long::sum);
+                                        visitor.accept(ids.get(i), entries.get(i));
                                     }
                                 }
-                                return countUnacknowledged(which, page.nextOffset(), counted);
+                                return forEachUnacknowledged(which, page.nextOffset(), visitor);
                             });
                         },
                         Tasks.blocking("ledger-read"));

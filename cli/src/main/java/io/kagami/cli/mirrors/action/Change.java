@@ -20,6 +20,7 @@ public enum Change {
     /** An operation does not tell whether it began or ended a push. */
     PUSH_OR_OFF("Updated the push of", "be changed", null),
     HANDOVER("Handed over", "be handed over to the target", "the topics are read-only here, and are mirrored again"),
+    UNDO("Undid the mistake in", "be returned to the source", "the topics are mirrored again"),
     /** An operation of a later release. */
     OTHER("Changed", "be changed", null);
 
@@ -49,7 +50,7 @@ public enum Change {
         return switch (this) {
             case PAUSE -> action.suggest("resume", name, topics);
             case FORWARD -> action.suggest("drain", name, topics + " --dry-run");
-            case RESTORE -> action.suggest("check", name, topics);
+            case RESTORE, UNDO -> action.suggest("check", name, topics);
             case PUSH -> action.suggest("describe", name, " --watch");
             case HANDOVER -> action.suggest("receipt", name, "");
             default -> action.suggest("describe", name, "");

@@ -74,6 +74,7 @@ public final class WaitAction extends MirrorAction {
                         case RESTORE -> Change.RESTORE;
                         case PUSH -> Change.PUSH_OR_OFF;
                         case HANDOVER -> Change.HANDOVER;
+                        case UNDO -> Change.UNDO;
                         case UNKNOWN -> Change.OTHER;
                     };
             ChangeScreen outcome = new ChangeScreen(result);

@@ -59,6 +59,8 @@ import io.kagami.mirror.status.TotalLag;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.mirror.sync.acls.core.SourceLogins;
 import io.kagami.mirror.sync.configs.ConfigSync;
+import io.kagami.mirror.undo.coordinator.Undos;
+import io.kagami.mirror.undo.core.LogRewrite;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
@@ -109,6 +111,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     private final Operations operations;
     private final Restores restores;
     private final Pushes pushes;
+    private final Undos undos;
     private final ForwardCommand forwards;
     private final Switchovers switchovers;
 
@@ -147,6 +150,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.restores = new Restores(mirror, source, leaders, syncs.failoverChanges());
         this.pushes = new Pushes(mirror, term, source.asTarget(), peers, syncs, tails, this::beforeRejoin);
         this.operations = new Operations(mirror, term, this::command);
+        this.undos = new Undos(mirror, source, peers, leaders, syncs, pushes, tails, operations::submit);
         this.descriptions = new Descriptions(mirror, source, assessor, receipts, tails::sourceEnds);
     }
 
@@ -159,6 +163,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         syncs.begin(coveredRows);
         cuts.configured();
         cutWatch.configured();
+        undos.begin();
         operations.resume();
         onMetadata();
     }
@@ -166,6 +171,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     public void onMetadata() {
         restores.wake();
         pushes.onMetadata();
+        undos.onMetadata();
         syncs.onMetadata();
         switchovers.onMetadata();
     }
@@ -208,6 +214,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
             case STOP, DRAIN -> stops.command(operation);
             case PUSH -> pushes.push(operation);
             case HANDOVER -> pushes.handOver(operation);
+            case UNDO -> undos.command(operation);
             case UNKNOWN ->
                 throw new Refused(
                         Errors.UNSUPPORTED_VERSION.code(),
@@ -332,6 +339,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                                 tailWatch.notes(),
                                 starter.notes(),
                                 discovery.notes(),
+                                undos.notes(),
                                 ForwardCommand.laterTopics(mirror.cluster().topicsOf(mirror.name())),
                                 pushes.notes(mirror.pushes().of(mirror.name())))
                         .flatMap(List::stream)
@@ -421,6 +429,11 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     @Override
     public CompletionStage<Map<MirrorPartition, PartitionCut>> cutOf(List<MirrorPartition> partitions) {
         return cuts.cutOf(partitions);
+    }
+
+    @Override
+    public CompletionStage<Map<MirrorPartition, LogRewrite>> rewritesOf(List<MirrorPartition> partitions) {
+        return undos.rewritesOf(partitions);
     }
 
     @Override

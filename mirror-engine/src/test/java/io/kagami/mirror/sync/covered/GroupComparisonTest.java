@@ -79,6 +79,8 @@ class GroupComparisonTest {
                         null,
                         null,
                         null,
+                        null,
+                        null,
                         null),
                 null);
         PartitionLeaders leaders = new PartitionLeaders(mirror, null);
