@@ -1,6 +1,7 @@
 package io.kagami.cli.salvage;
 
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.mirrors.action.Confirmation;
 import io.kagami.cli.mirrors.action.MirrorAction;
 import io.kagami.cli.mirrors.action.MirrorResult;
 import io.kagami.cli.option.TopicOptions;
@@ -18,6 +19,7 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +29,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code kagami mirrors salvage}: saves the records that only the source of a stopped topic has, and says where the files are. */
@@ -35,11 +38,12 @@ import picocli.CommandLine.Parameters;
         customSynopsis = "kagami mirrors salvage NAME --topics=TOPICS [OPTIONS]",
         description = {
             "Save the records that only a stopped topic's source has.",
-            "It changes no topic on either cluster, and a repeat saves only what is new."
+            "With --append, it adds them to the topics on Kagami. Otherwise it writes files, and changes no topic. A repeat takes only what is new."
         },
-        footer = {"  kagami mirrors salvage prod --topics all"})
+        footer = {"  kagami mirrors salvage prod --topics all --append"})
 public final class SalvageAction extends MirrorAction {
     private static final Duration REQUEST_TIME = Duration.ofMinutes(3);
+    private static final String APPENDED = "Appended the tails of";
 
     @Parameters(index = "0", paramLabel = MIRROR_LABEL)
     private String mirror;
@@ -47,10 +51,28 @@ public final class SalvageAction extends MirrorAction {
     @Mixin
     private TopicOptions selection;
 
+    @Option(
+            names = "--append",
+            description = "Append the records to the topics, after those written since the failover.")
+    private boolean append;
+
+    @Option(
+            names = SalvageProduceCommand.TRANSACTIONS,
+            paramLabel = "ACTION",
+            description = "With --append, whether to 'skip' or 'append' committed transactions.")
+    private SalvageProduceCommand.Transactions transactions;
+
+    @Option(names = "--dry-run", description = "With --append, count the records and change nothing.")
+    private boolean dryRun;
+
+    @Mixin
+    private Confirmation confirmation;
+
     /** The last result of each topic. */
     private final Map<String, TopicResult> results = new TreeMap<>();
 
     private final Map<String, Long> saved = new TreeMap<>();
+    private final Map<String, Long> skipped = new TreeMap<>();
 
     public SalvageAction(Screen screen, Clusters clusters) {
         super(screen, clusters);
@@ -59,10 +81,80 @@ public final class SalvageAction extends MirrorAction {
     @Override
     protected int run() {
         selection.requireTopics();
+        require(append || (transactions == null && !dryRun), "--transactions and --dry-run need --append");
+        return append ? append() : writeFiles();
+    }
+
+    private int append() {
+        List<String> options = new ArrayList<>(List.of("append"));
+        if (transactions != null) {
+            options.add(transactions + "-transactions");
+        }
+        try (Wire wire = connect(REQUEST_TIME)) {
+            if (dryRun || confirmation.isNeeded(this)) {
+                MirrorResponse preview = request(
+                        wire,
+                        selection.topics(),
+                        Stream.concat(options.stream(), Stream.of("dry-run")).toList());
+                MirrorResponse counted = preview.with(
+                        preview.topics().stream().map(SalvageAction::asCount).toList(), preview.warnings());
+                MirrorResult result = MirrorResult.ofTopics(this, mirror, true).asPlan();
+                if (dryRun || preview.topics().stream().allMatch(topic -> topic.errorCode() != 0)) {
+                    return result.print(counted, APPENDED);
+                }
+                result.printPreview(counted);
+                Confirmation.ask(
+                        screen,
+                        "The records follow those written since the failover, and cannot be removed again.",
+                        onCluster("Append them"));
+            }
+            saveAll(wire, options);
+        }
+        List<TopicResult> totals =
+                results.values().stream().map(this::withTotal).toList();
+        return MirrorResult.ofTopics(this, mirror, false)
+                .asPlan()
+                .print(new MirrorResponse((short) 0, null, totals, List.of()), APPENDED);
+    }
+
+    /** A dry run counts for a few seconds. */
+    private static TopicResult asCount(TopicResult result) {
+        String bound =
+                result.causes().stream().anyMatch(cause -> cause.is(StatusCode.TAIL_CONTINUES)) ? "at least" : null;
+        return withCauses(
+                result,
+                result.causes().stream()
+                        .filter(cause -> !cause.is(StatusCode.TAIL_CONTINUES))
+                        .map(cause -> isCount(cause) ? cause.with("bound", bound) : cause)
+                        .toList());
+    }
+
+    private static TopicResult withCauses(TopicResult result, List<Notice> causes) {
+        return causes.isEmpty()
+                ? result
+                : new TopicResult(result.topic(), result.errorCode(), Notice.join(causes), causes);
+    }
+
+    private static boolean isCount(Notice cause) {
+        return cause.is(StatusCode.TAIL_SAVED) || cause.is(StatusCode.TAIL_APPENDED);
+    }
+
+    private MirrorResponse request(Wire wire, List<String> topics, List<String> options) {
+        MirrorResponse response = change(
+                wire,
+                PrivateApi.SALVAGE_MIRROR_TOPICS,
+                new MirrorTopicsRequest(mirror, topics, selection.exclude(), options));
+        if (response.errorCode() != 0) {
+            throw MirrorResult.ofTopics(this, mirror, false).refusal(response.errorCode(), response.errorMessage());
+        }
+        return response;
+    }
+
+    private int writeFiles() {
         TailFiles files = new TailFiles();
         String clusterId;
         try (Wire wire = connect(REQUEST_TIME)) {
-            saveAll(wire);
+            saveAll(wire, List.of());
             clusterId = wire.metadata(List.of()).clusterId();
             // The ledger also has the files of interrupted commands and of failed pushes.
             new Ledger(wire, screen::printError).entries(mirror, saved::containsKey, entry -> {
@@ -104,21 +196,15 @@ public final class SalvageAction extends MirrorAction {
         return ok ? ExitCode.DONE : ExitCode.FAILED;
     }
 
-    private void saveAll(Wire wire) {
+    private void saveAll(Wire wire, List<String> options) {
         LivePanel panel = new LivePanel(screen);
         try {
             for (List<String> topics = selection.topics(); !topics.isEmpty(); ) {
-                MirrorResponse response = change(
-                        wire,
-                        PrivateApi.SALVAGE_MIRROR_TOPICS,
-                        new MirrorTopicsRequest(mirror, topics, selection.exclude(), List.of()));
-                if (response.errorCode() != 0) {
-                    throw MirrorResult.ofTopics(this, mirror, false)
-                            .refusal(response.errorCode(), response.errorMessage());
-                }
+                MirrorResponse response = request(wire, topics, options);
                 for (TopicResult result : response.topics()) {
                     results.put(result.topic(), result);
                     value(result, "records").ifPresent(records -> saved.merge(result.topic(), records, Long::sum));
+                    value(result, "skipped").ifPresent(records -> skipped.merge(result.topic(), records, Long::sum));
                 }
                 topics = response.topics().stream()
                         .filter(SalvageAction::continues)
@@ -141,7 +227,7 @@ public final class SalvageAction extends MirrorAction {
 
     private static Optional<Long> value(TopicResult result, String name) {
         return result.causes().stream()
-                .filter(cause -> cause.is(StatusCode.TAIL_SAVED))
+                .filter(SalvageAction::isCount)
                 .flatMap(cause -> Stream.ofNullable(cause.values().get(name)))
                 .map(Long::valueOf)
                 .findAny();
@@ -153,9 +239,11 @@ public final class SalvageAction extends MirrorAction {
 
     private TopicResult withTotal(TopicResult last) {
         List<Notice> causes = last.causes().stream()
-                .map(cause -> cause.is(StatusCode.TAIL_SAVED) ? cause.with("records", saved.get(last.topic())) : cause)
+                .map(cause -> isCount(cause)
+                        ? cause.with("records", saved.get(last.topic())).with("skipped", skipped.get(last.topic()))
+                        : cause)
                 .toList();
-        return causes.isEmpty() ? last : new TopicResult(last.topic(), last.errorCode(), Notice.join(causes), causes);
+        return withCauses(last, causes);
     }
 
     private void printFiles(TailFiles files, String clusterId) {

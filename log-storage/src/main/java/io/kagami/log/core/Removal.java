@@ -63,6 +63,8 @@ public record Removal(Reason reason, Shape shape, long offset, long announcedEnd
         CONSISTENT_FAILOVER(Scope.PARTITION),
         /** The retained records of a handover replace their incomplete copy. */
         HANDOVER_RESTORE(Scope.PARTITION),
+        /** An undo returns the log to a point of the backup, or refills it from its deleted records on. */
+        UNDO(Scope.PARTITION),
         /** The leader applies a truncation that a handover or an earlier leader has put into the metadata. */
         STORED_TRUNCATION(Scope.PARTITION),
         TOPIC_DELETION(Scope.PARTITION),

@@ -108,6 +108,9 @@ public interface LeaderCalls {
      */
     CompletionStage<RemovalCount> countRemovals(Map<MirrorPartition, Long> sourceStarts, Map<String, String> configs);
 
+    /** See {@link io.kagami.mirror.ports.LocalPartitions#transactionalProducers}; by topic. Requires format version 10. */
+    CompletionStage<Map<String, Set<Long>>> transactionalProducers(List<MirrorPartition> partitions);
+
     /** Reads what the topic's stop left in each partition. */
     CompletionStage<List<StopReport>> stopReports(Topic topic);
 

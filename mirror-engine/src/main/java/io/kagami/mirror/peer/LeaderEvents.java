@@ -10,6 +10,7 @@ import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FinalLog;
 import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.undo.core.LogRewrite;
 import io.kagami.protocol.status.Notice;
 import java.util.HashSet;
 import java.util.List;
@@ -43,6 +44,7 @@ public final class LeaderEvents {
 
     private final Batcher<Pending<MirrorPartition, Optional<PartitionCut>>> cuts;
     private final Batcher<Pending<MirrorPartition, Optional<OffsetGap>>> gaps;
+    private final Batcher<Pending<MirrorPartition, Optional<LogRewrite>>> rewrites;
 
     public LeaderEvents(MirrorContext mirror, CoordinatorLink link, Runnable onMirroring) {
         this.mirror = mirror;
@@ -51,6 +53,7 @@ public final class LeaderEvents {
         this.stopping = Batcher.lingering(mirror.executor(), this::sendStopping);
         this.cuts = Batcher.lingering(mirror.executor(), batch -> lookUp(batch, CoordinatorCalls::cutOf));
         this.gaps = Batcher.lingering(mirror.executor(), batch -> lookUp(batch, CoordinatorCalls::gapsOf));
+        this.rewrites = Batcher.lingering(mirror.executor(), batch -> lookUp(batch, CoordinatorCalls::rewritesOf));
         this.writable =
                 Batcher.lingering(mirror.executor(), topics -> hint(coordinator -> coordinator.writable(topics)));
     }
@@ -104,6 +107,11 @@ public final class LeaderEvents {
     /** Completes on the loop. */
     public CompletableFuture<Optional<OffsetGap>> gapOf(MirrorPartition id) {
         return Pending.enqueue(id, gaps::add);
+    }
+
+    /** Completes on the loop. */
+    public CompletableFuture<Optional<LogRewrite>> rewriteOf(MirrorPartition id) {
+        return Pending.enqueue(id, rewrites::add);
     }
 
     private <T> void lookUp(

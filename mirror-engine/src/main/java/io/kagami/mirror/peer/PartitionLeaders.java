@@ -43,6 +43,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
@@ -377,6 +378,19 @@ public final class PartitionLeaders {
                                 led.stream().collect(Collectors.toMap(id -> id, sourceStarts::get)), configs))
                 .thenCompose(PartitionLeaders::values)
                 .thenApply(counts -> counts.stream().reduce(RemovalCount.NONE, RemovalCount::plus));
+    }
+
+    /** See {@link LeaderCalls#transactionalProducers}. Fails if a leader does. */
+    public CompletableFuture<Map<String, Set<Long>>> transactionalProducers(List<String> topics) {
+        return call(partitionsOf(topics), WORK_TIMEOUT_MS, LeaderCalls::transactionalProducers)
+                .thenCompose(PartitionLeaders::values)
+                .thenApply(responses -> {
+                    Map<String, Set<Long>> byTopic = new TreeMap<>();
+                    responses.forEach(response -> response.forEach(
+                            (topic, producers) -> byTopic.computeIfAbsent(topic, any -> new TreeSet<>())
+                                    .addAll(producers)));
+                    return byTopic;
+                });
     }
 
     public CompletableFuture<TruncationPreview> previewTruncation(

@@ -10,6 +10,8 @@ import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.Notice;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
 
@@ -19,8 +21,27 @@ public interface PushCalls {
      * The target's side of a partition that is to be pushed.
      *
      * @param canFill whether the principal may delete the records that advance an empty log
+     * @param retention if it is not empty, an empty target gets only the records that it retains with these configs
      */
-    record Target(Uuid topicId, TargetLog log, boolean compacted, boolean canFill) {}
+    record Target(Uuid topicId, TargetLog log, boolean compacted, boolean canFill, Map<String, String> retention) {
+        public Target {
+            retention = Objects.requireNonNullElse(retention, Map.of());
+        }
+
+        public Target(Uuid topicId, TargetLog log, boolean compacted, boolean canFill) {
+            this(topicId, log, compacted, canFill, Map.of());
+        }
+
+        /** As if the log ended at the offset. */
+        public Target below(long offset) {
+            return new Target(
+                    topicId,
+                    new TargetLog(log.leader(), log.startOffset(), offset, offset, offset, log.producers()),
+                    compacted,
+                    canFill,
+                    retention);
+        }
+    }
 
     /**
      * @param start the progress that a push would begin with
@@ -66,6 +87,33 @@ public interface PushCalls {
 
     /** Saves the first committed records of the range that this cluster lacks, with a ledger entry. Requires format version 9. */
     CompletionStage<TailStep> salvageTail(MirrorPartition partition, TailRange range);
+
+    /** What becomes of the committed transactions in a tail. */
+    enum Transactions {
+        APPEND,
+        SKIP,
+        /** The step ends before the first. */
+        STOP
+    }
+
+    /**
+     * @param sourcePartition differs from the appended one only if the source's topic has more partitions
+     * @param scanOffset the log has all that earlier attempts have appended of the range from here on; -1 only asks for that offset
+     * @param dryRun whether it only counts
+     */
+    record Append(TailRange range, int sourcePartition, long scanOffset, Transactions transactions, boolean dryRun) {}
+
+    /**
+     * @param lastHash as in {@link TailStep}
+     * @param transactional the records of transactions, whether they were appended or not
+     */
+    record AppendStep(long nextOffset, long scanOffset, int lastHash, long records, long transactional) {}
+
+    /** Appends the first committed records of the range, each once. Requires format version 10, as does the next. */
+    CompletionStage<AppendStep> appendTail(MirrorPartition partition, Append append);
+
+    /** What the push of a mirrored log into a new topic would cost. See {@link Target#retention}. */
+    CompletionStage<PushCost> estimate(MirrorPartition partition, Map<String, String> retention);
 
     /** @param offset the range's common offset, unless records below it differ or records above it are equal */
     record TailStart(long offset) {}

@@ -84,6 +84,12 @@ public interface LocalPartitions {
     CompletionStage<?> appendRestored(
             MirrorPartition partition, long expectedEndOffset, ByteBuffer batches, long removedOffset);
 
+    /** Appends batches to a writable log as a producer does, and completes with its position once they are committed and flushed. */
+    CompletionStage<Position> append(MirrorPartition partition, ByteBuffer batches);
+
+    /** The producers whose state in this log shows a transaction. */
+    CompletionStage<List<Long>> transactionalProducers(MirrorPartition partition);
+
     /** Removes records from all replicas, as far as the holds of the reason allow. Whole batches go: see {@link #endIfTruncated}. */
     CompletionStage<Position> remove(MirrorPartition partition, Removal removal);
 

@@ -4,11 +4,13 @@ import io.kagami.mirror.copy.align.core.CopyBack;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** The records that handovers truncate, on all nodes. Any thread, nothing blocks. */
+/** The records that handovers truncate, and those of a log that an undo refills, on all nodes. Any thread, nothing blocks. */
 public interface RetainedRecords {
     /**
+     * @param pushId or the ID of an undo's stop
      * @param from the offset to which the log will be truncated
      * @param ahead whether the topic is still writable, and only the work that would prolong its downtime is done
      */
@@ -26,6 +28,21 @@ public interface RetainedRecords {
 
     /** The next batches that a node retains, from the one that contains the offset. The buffer is empty if it has none. */
     CompletionStage<ByteBuffer> read(int node, MirrorPartition partition, long pushId, long offset);
+
+    /** As {@link #read}, from the first of these nodes that has batches. It fails if there is none, and a node has failed. */
+    default CompletionStage<ByteBuffer> readFromAny(
+            List<Integer> nodes, MirrorPartition partition, long pushId, long offset) {
+        if (nodes.isEmpty()) {
+            return CompletableFuture.completedFuture(ByteBuffer.allocate(0));
+        }
+        CompletionStage<ByteBuffer> first = read(nodes.get(0), partition, pushId, offset);
+        return first.exceptionally(failure -> ByteBuffer.allocate(0))
+                .thenCompose(batches -> batches.hasRemaining()
+                        ? first
+                        : readFromAny(nodes.subList(1, nodes.size()), partition, pushId, offset)
+                                .thenCompose(others ->
+                                        others.hasRemaining() ? CompletableFuture.completedFuture(others) : first));
+    }
 
     /** Records that a stop has restored the log up to the offset. Fails unless this node leads the partition. */
     CompletionStage<?> storeRestored(MirrorPartition partition, int electedEpoch, long stopId, long endOffset);

@@ -4,6 +4,7 @@ import io.kagami.log.core.Removal.Extent;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.Salvaged;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -17,7 +18,11 @@ public interface DeletionCheck {
     record Deletion(MirrorPartition id, long startOffset, long endOffset, long sourceEnd) {}
 
     /** A deletion of these offsets that is neither retention nor a purge. The cause names any groups that it has passed, and their first unread offset. */
-    record Mistake(MirrorPartition id, Extent deleted, String cause) {
+    record Mistake(MirrorPartition id, Extent deleted, String cause, Map<String, Long> groups) {
+        public Mistake(MirrorPartition id, Extent deleted, String cause) {
+            this(id, deleted, cause, Map.of());
+        }
+
         public LedgerEntry entry(long nowMs, Optional<Salvaged> file) {
             return entry(nowMs, deleted.endOffset(), file.isPresent() ? "" : "; not salvaged", file);
         }
@@ -27,21 +32,34 @@ public interface DeletionCheck {
             return entry(nowMs, ~deleted.endOffset(), outcome, Optional.empty());
         }
 
+        /** For records that stay in the log. A group that does not move gets no further entry. */
+        public LedgerEntry passedEntry(long nowMs) {
+            return entry(
+                    nowMs,
+                    Long.MIN_VALUE | Integer.toUnsignedLong(groups.hashCode()),
+                    "; the destination holds them",
+                    Optional.empty());
+        }
+
         private LedgerEntry entry(long nowMs, long mark, String outcome, Optional<Salvaged> file) {
             return id.ledgerEntry(
-                    nowMs,
-                    LedgerEntry.Kind.UNREAD_DELETED,
-                    deleted.startOffset(),
-                    deleted.lastOffset(),
-                    mark,
-                    file.map(Salvaged::bytes).orElse(-1L),
-                    cause + outcome + "; see docs/mirror/undo.md",
-                    file.orElse(null));
+                            nowMs,
+                            LedgerEntry.Kind.UNREAD_DELETED,
+                            deleted.startOffset(),
+                            deleted.lastOffset(),
+                            mark,
+                            file.map(Salvaged::bytes).orElse(-1L),
+                            cause + outcome + "; see docs/mirror/undo.md",
+                            file.orElse(null))
+                    .withGroups(groups);
         }
     }
 
     /** Completes when the destination may delete the records too. If it fails, they must stay. */
     CompletionStage<Void> review(Deletion deletion);
+
+    /** For a deletion that the destination does not follow. Records the groups that it has passed, which an undo moves back. */
+    CompletionStage<Void> notePassedGroups(Deletion deletion);
 
     /** For a caller that salvages the log itself, and then adds the mistake's entry to the ledger. */
     CompletionStage<Optional<Mistake>> findMistake(Deletion deletion);

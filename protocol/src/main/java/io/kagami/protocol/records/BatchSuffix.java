@@ -8,7 +8,7 @@ import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 
-/** Lets batches continue a log that ends inside the first of them. */
+/** Splits a batch, so that it can continue a log that ends inside it, or end where another log begins. */
 public final class BatchSuffix {
     private BatchSuffix() {}
 
@@ -18,9 +18,16 @@ public final class BatchSuffix {
      */
     public static ByteBuffer from(long offset, ByteBuffer batches) {
         RecordBatch batch = MemoryRecords.readableRecords(batches.duplicate()).firstBatch();
-        if (batch.baseOffset() >= offset) {
-            return batches;
-        }
+        return batch.baseOffset() >= offset ? batches : part(batch, offset, batch.lastOffset());
+    }
+
+    /** The records of the first batch below the offset, as a batch that ends there. */
+    public static ByteBuffer below(long offset, ByteBuffer batches) {
+        RecordBatch batch = MemoryRecords.readableRecords(batches.duplicate()).firstBatch();
+        return part(batch, batch.baseOffset(), offset - 1);
+    }
+
+    private static ByteBuffer part(RecordBatch batch, long offset, long lastOffset) {
         TimestampType type = batch.timestampType() == TimestampType.LOG_APPEND_TIME
                 ? TimestampType.LOG_APPEND_TIME
                 : TimestampType.CREATE_TIME;
@@ -41,12 +48,12 @@ public final class BatchSuffix {
                 false,
                 batch.partitionLeaderEpoch())) {
             for (Record record : batch) {
-                if (record.offset() >= offset) {
+                if (record.offset() >= offset && record.offset() <= lastOffset) {
                     suffix.append(record);
                 }
             }
             if (suffix.numRecords() > 0) {
-                suffix.overrideLastOffset(batch.lastOffset());
+                suffix.overrideLastOffset(lastOffset);
                 return suffix.build().buffer();
             }
         }
@@ -58,7 +65,7 @@ public final class BatchSuffix {
                 batch.producerEpoch(),
                 sequence,
                 offset,
-                batch.lastOffset(),
+                lastOffset,
                 batch.partitionLeaderEpoch(),
                 type,
                 batch.maxTimestamp(),

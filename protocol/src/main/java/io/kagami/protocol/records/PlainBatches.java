@@ -98,6 +98,11 @@ public final class PlainBatches {
         return withOrigin(batch.putLong(0, 0), -1, producerId, producerEpoch, sequence);
     }
 
+    /** Makes a built batch one without a producer ID, whose otherwise unused producer epoch and sequence carry these values. */
+    public static ByteBuffer tag(ByteBuffer batch, short tag, int value) {
+        return withOrigin(batch, -1, RecordBatch.NO_PRODUCER_ID, tag, value);
+    }
+
     static ByteBuffer withOrigin(
             ByteBuffer batch, int leaderEpoch, long producerId, short producerEpoch, int sequence) {
         batch.putInt(LEADER_EPOCH_AT, leaderEpoch)
@@ -115,6 +120,12 @@ public final class PlainBatches {
         }
         copy.putShort(ATTRIBUTES_AT, (short) (copy.getShort(ATTRIBUTES_AT) | WAS_TRANSACTIONAL));
         return withoutTransaction(copy, batch.baseSequence());
+    }
+
+    /** As {@link #committed}, for a log: nothing shows that a transaction has written it. */
+    public static ByteBuffer visible(BatchView batch) {
+        return withoutTransaction(
+                ByteBuffer.allocate(batch.sizeInBytes()).put(batch.bytes()).flip(), batch.baseSequence());
     }
 
     /** Whether a transaction has written the batch, or the one of which it is a {@link #committed} copy. */

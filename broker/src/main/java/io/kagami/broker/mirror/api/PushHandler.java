@@ -11,6 +11,7 @@ import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.RoleRules;
@@ -30,9 +31,10 @@ import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 
-/** PushMirrorTopics and HandOverMirrorTopics. They reach topics outside the mirror, so they need a right on each topic too. */
+/** PushMirrorTopics, HandOverMirrorTopics and UndoMirrorTopics. They write topics to another cluster, so they need a right on each topic too. */
 public final class PushHandler {
     private static final long HANDOVER_TIMEOUT_MS = 60_000;
+    private static final long UNDO_TIMEOUT_MS = 600_000;
 
     private final CurrentImage currentImage;
     private final Coordinators coordinators;
@@ -65,7 +67,49 @@ public final class PushHandler {
     }
 
     CompletionStage<MirrorResponse> undo(MirrorTopicsRequest request, Access access) {
-        throw new UnsupportedOperationException();
+        Set<Permit> permits =
+                MirrorHandler.validate(PrivateApi.UNDO_MIRROR_TOPICS, request, Permit.FORCE, Permit.DRY_RUN);
+        long toTimeMs = Objects.requireNonNullElse(request.toTimeMs(), 0L);
+        MirrorHandler.require(request.toTimeMs() == null || toTimeMs > 0, "The time of an undo must be after 1970.");
+        MirrorHandler.require(toTimeMs > 0 || !permits.contains(Permit.FORCE), "The option force needs a time.");
+        if (toTimeMs > 0) {
+            permits.add(Permit.TO_POINT);
+        }
+        long timeoutMs = MirrorHandler.validTimeout(Objects.requireNonNullElse(request.timeoutMs(), UNDO_TIMEOUT_MS));
+        String id = MirrorHandler.operationId(request);
+        return currentImage
+                .get()
+                .thenComposeAsync(
+                        image -> {
+                            if (!image.mirrors().containsKey(request.mirror())) {
+                                throw MirrorHandler.unknown(request.mirror());
+                            }
+                            if (!image.brokers().supports(Feature.UNDO)) {
+                                throw new Refused(
+                                        Errors.UNSUPPORTED_VERSION.code(),
+                                        "An undo needs the same release on every node. Finish the upgrade first.");
+                            }
+                            boolean repeated = image.operations().of(request.mirror()).stream()
+                                    .anyMatch(stored -> stored.status().id().equals(id));
+                            List<String> visible = image.topicsOf(request.mirror()).keySet().stream()
+                                    .filter(name -> access.allows(AclOperation.DESCRIBE, AclResource.TOPIC, name))
+                                    .toList();
+                            List<String> names = repeated ? List.of() : select(request, visible, "mirrored");
+                            requireSameTopics(request, image, id);
+                            names.forEach(name -> List.of(AclOperation.READ, AclOperation.ALTER)
+                                    .forEach(operation -> authorize(name, access, operation)));
+                            Set<String> words = Set.copyOf(request.topics());
+                            TopicRequest selection = new TopicRequest(
+                                    names,
+                                    names.stream()
+                                            .filter(name -> !TopicSelector.isNamed(words, name))
+                                            .toList(),
+                                    permits);
+                            return coordinators.run(
+                                    request.mirror(),
+                                    new OperationRequest(id, Kind.UNDO, selection, timeoutMs, 0, toTimeMs));
+                        },
+                        InspectionHandler.SELECTION);
     }
 
     static long timeoutMs(MirrorTopicsRequest handover) {
@@ -92,7 +136,10 @@ public final class PushHandler {
                             boolean starts = kind == Kind.PUSH && !permits.contains(Permit.OFF);
                             List<String> names = repeated
                                     ? List.of()
-                                    : select(request, candidates(image, request.mirror(), starts, access), starts);
+                                    : select(
+                                            request,
+                                            candidates(image, request.mirror(), starts, access),
+                                            starts ? "writable" : "pushed");
                             requireSameTopics(request, image, id);
                             names.forEach(name -> authorize(
                                     name, access, kind == Kind.PUSH ? AclOperation.READ : AclOperation.ALTER));
@@ -151,7 +198,7 @@ public final class PushHandler {
                         || RoleRules.decide(topic.role(), Command.PUSH, mirror).proceeds());
     }
 
-    private static List<String> select(MirrorTopicsRequest request, List<String> candidates, boolean starts) {
+    private static List<String> select(MirrorTopicsRequest request, List<String> candidates, String role) {
         Set<String> names = new TreeSet<>();
         try {
             for (String word : request.topics()) {
@@ -163,7 +210,7 @@ public final class PushHandler {
                 if (matches.isEmpty()) {
                     throw new Refused(
                             Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
-                            "No " + (starts ? "writable" : "pushed") + " topic matches " + Printable.of(word)
+                            "No " + role + " topic matches " + Printable.of(word)
                                     + ", so nothing was changed. The mirrors describe command lists the mirror's topics.");
                 }
                 names.addAll(matches);

@@ -168,7 +168,7 @@ public final class StoreRecords {
         return new ByteWriter().int16(VERSION).bytes(row).toBytes();
     }
 
-    static ByteBuffer failoverRow(byte[] bytes) {
+    public static ByteBuffer failoverRow(byte[] bytes) {
         return read("failover row", bytes, in -> {
             requireVersion(in);
             return in.bytes();

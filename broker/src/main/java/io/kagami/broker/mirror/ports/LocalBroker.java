@@ -147,6 +147,25 @@ public final class LocalBroker implements LocalPartitions {
     }
 
     @Override
+    public CompletionStage<Position> append(MirrorPartition partition, ByteBuffer batches) {
+        return on(partition, local -> {
+            int tenure = local.tenure();
+            return local.append(batches)
+                    .thenCompose(appended -> local.force()
+                            .thenCompose(forced -> local.committed(tenure, appended.endOffset(), COMMIT_TIMEOUT_MS)))
+                    .thenApply(committed -> position(local, local.view()));
+        });
+    }
+
+    @Override
+    public CompletionStage<List<Long>> transactionalProducers(MirrorPartition partition) {
+        return on(partition, Partition::producers).thenApply(producers -> producers.stream()
+                .filter(producer -> producer.open() || producer.coordinatorEpoch() >= 0)
+                .map(ProducerEntry::producerId)
+                .toList());
+    }
+
+    @Override
     public CompletionStage<Position> remove(MirrorPartition partition, Removal removal) {
         return on(partition, local -> {
             int tenure = local.tenure();

@@ -111,7 +111,9 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
             // back.
             long committed = node.partitions()
                     .replica(id.topic(), id.partition())
-                    .filter(replica -> replica.mode() == Partition.Mode.WRITABLE && replica.settled())
+                    .filter(replica -> replica.settled()
+                            && (replica.mode() == Partition.Mode.WRITABLE
+                                    || isRewriting(node.cluster().image(), keyOf(id, range.pushId()))))
                     .map(Partition::highWatermark)
                     .orElse(-1L);
             if (committed < (range.ahead() ? 0 : range.to())) {
@@ -143,6 +145,14 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
                                             : read(id, pushId, span.to()));
                 })
                 .thenCompose(batches -> batches);
+    }
+
+    /** Whether the key is that of an undo's stop, which may still need the records to refill the log. */
+    private static boolean isRewriting(ClusterImage image, TailId key) {
+        return image.topic(Uuids.toKafka(key.topicId()))
+                .filter(topic ->
+                        topic.stopping() && topic.role().lastStop().isUndo() && topic.desiredIndex() == key.id())
+                .isPresent();
     }
 
     private static TailId keyOf(MirrorPartition id, long pushId) {
@@ -200,6 +210,7 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
                 .filter(found -> key.partition() < found.partitions())
                 .orElse(null);
         if (image.index() < key.id()
+                || isRewriting(image, key)
                 || (topic != null && topic.role().isPushed() && topic.push().id() == key.id())) {
             return completedFuture(null);
         }

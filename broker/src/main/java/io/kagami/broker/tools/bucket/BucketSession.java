@@ -13,6 +13,7 @@ import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.log.disk.Disk;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.command.BucketOptions;
+import io.kagami.protocol.command.Times;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;

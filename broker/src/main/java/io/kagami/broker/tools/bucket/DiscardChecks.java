@@ -14,6 +14,7 @@ import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.command.Times;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

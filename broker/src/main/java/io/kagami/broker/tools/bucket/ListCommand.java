@@ -13,6 +13,7 @@ import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.tools.command.StorageTool;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.command.BucketOptions;
+import io.kagami.protocol.command.Times;
 import io.kagami.protocol.platform.Platform;
 import java.io.IOException;
 import java.io.PrintStream;

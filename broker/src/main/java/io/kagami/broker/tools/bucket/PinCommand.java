@@ -9,6 +9,7 @@ import io.kagami.broker.tools.command.StorageTool;
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.command.BucketOptions;
+import io.kagami.protocol.command.Times;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;

@@ -2,17 +2,17 @@ package io.kagami.broker.tools.bucket;
 
 import io.kagami.broker.bucket.format.Point;
 import io.kagami.broker.bucket.format.PointKey;
+import io.kagami.broker.bucket.format.PointTimes;
 import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.store.BucketException;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.command.Times;
 import io.kagami.protocol.platform.Platform;
 import java.time.ZoneId;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -21,10 +21,7 @@ import java.util.function.Predicate;
  * @param lastComplete if the point is not acceptable, the newest complete one before it
  */
 record PointChoice(Point point, Optional<PointKey> lastComplete) {
-    /** How far a choice goes back by itself, to avoid a point that is incomplete or damaged. */
-    private static final long FALLBACK_MS = 120_000;
 
-    private static final long CLOCK_SKEW_MS = 60_000;
     private static final String PINS = "pins/";
 
     /**
@@ -62,7 +59,7 @@ record PointChoice(Point point, Optional<PointKey> lastComplete) {
                         + Times.duration(Math.max(0, (timed ? time.getAsLong() : nowMs) - key.timeMs()))
                         + (timed ? " before the requested " + Times.format(time.getAsLong()) : " ago") + "\n  "
                         + Printable.of(key.path()));
-        if (timed && time.getAsLong() - key.timeMs() > FALLBACK_MS) {
+        if (timed && time.getAsLong() - key.timeMs() > PointTimes.FALLBACK_MS) {
             session.err().println("Warning: the bucket has no usable point between those two times.");
         }
         return choice;
@@ -90,57 +87,23 @@ record PointChoice(Point point, Optional<PointKey> lastComplete) {
         }
     }
 
-    /**
-     * Ends at the first later point, because a clock that was set back gives earlier times to later states. Times in the future prove nothing, and
-     * neither do those of a clock that was ahead for a while.
-     */
     private static List<PointKey> until(BucketSession session, long timeMs, long nowMs) throws BucketException {
         List<PointKey> history = session.history();
-        long latestMs = Math.max(nowMs, history.get(history.size() - 1).timeMs()) + CLOCK_SKEW_MS;
-        if (timeMs > latestMs) {
+        if (timeMs > PointTimes.latestMs(history, nowMs)) {
             throw CommandRefused.usage(
                     "--at means " + Times.format(timeMs) + ", which is in the future. Add the day or the zone, as in"
                             + " 'yesterday 14:30 UTC'. This machine's zone is " + ZoneId.systemDefault() + ".");
         }
-        List<PointKey> past =
-                history.stream().filter(key -> key.timeMs() <= latestMs).toList();
-        Set<PointKey> ahead = aheadOfTime(past);
-        List<PointKey> earlier = past.stream()
-                .filter(key -> key.timeMs() <= timeMs || !ahead.contains(key))
-                .takeWhile(key -> key.timeMs() <= timeMs)
-                .toList();
-        if (earlier.isEmpty()) {
+        PointTimes times = PointTimes.until(history, timeMs, nowMs);
+        if (times.earlier().isEmpty()) {
             throw new CommandRefused(
                     "There is no point at or before " + Times.format(timeMs) + ". The history begins at "
                             + Times.format(history.get(0).timeMs()) + ". Choose a later time, or the name of a pin.");
         }
-        long chosenRound = earlier.get(earlier.size() - 1).round();
-        if (ahead.stream().anyMatch(key -> key.timeMs() > timeMs && key.round() < chosenRound)) {
+        if (times.ignoresPoints()) {
             session.err().println("Warning: ignoring earlier points whose times come from a clock that was ahead.");
         }
-        return earlier;
-    }
-
-    /**
-     * The points between a jump of the clock and the step that has taken it back. If they outnumber the later points, the step may be the error
-     * instead. Before the first point, the jump is taken for granted.
-     */
-    private static Set<PointKey> aheadOfTime(List<PointKey> points) {
-        Set<PointKey> ahead = new HashSet<>();
-        for (int end = 1; end < points.size(); end++) {
-            long backMs = points.get(end - 1).timeMs() - points.get(end).timeMs();
-            if (backMs > CLOCK_SKEW_MS) {
-                int start = end - 1;
-                while (start > 0
-                        && points.get(start).timeMs() - points.get(start - 1).timeMs() < backMs) {
-                    start--;
-                }
-                if (end - start <= points.size() - end) {
-                    ahead.addAll(points.subList(start, end));
-                }
-            }
-        }
-        return ahead;
+        return times.earlier();
     }
 
     private static PointChoice newestOf(BucketSession session, List<PointKey> keys, Predicate<Point> acceptable)
@@ -148,7 +111,7 @@ record PointChoice(Point point, Optional<PointKey> lastComplete) {
         long newestMs = keys.get(keys.size() - 1).timeMs();
         Point readable = null;
         int index = keys.size() - 1;
-        for (; index >= 0 && Math.abs(newestMs - keys.get(index).timeMs()) <= FALLBACK_MS; index--) {
+        for (; index >= 0 && Math.abs(newestMs - keys.get(index).timeMs()) <= PointTimes.FALLBACK_MS; index--) {
             try {
                 Point point = session.points().read(keys.get(index));
                 if (acceptable.test(point)) {

@@ -12,6 +12,7 @@ import io.kagami.broker.metadata.core.LastBatch;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.command.Times;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,5 +1,6 @@
 package io.kagami.broker.tools.bucket;
 
+import io.kagami.protocol.command.Times;
 import io.kagami.protocol.platform.Platform;
 import java.io.PrintStream;
 import java.util.List;

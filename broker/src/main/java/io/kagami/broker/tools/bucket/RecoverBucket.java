@@ -23,6 +23,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.command.BucketOptions;
+import io.kagami.protocol.command.Times;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.security.SecurityFault;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package io.kagami.broker.tools.bucket;
 
 import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.protocol.JsonText;
+import io.kagami.protocol.command.Times;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -12,6 +12,7 @@ import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.broker.tools.command.StorageTool;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.command.BucketOptions;
+import io.kagami.protocol.command.Times;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;

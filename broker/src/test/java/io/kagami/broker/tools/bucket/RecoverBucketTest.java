@@ -40,6 +40,7 @@ import io.kagami.log.LogView;
 import io.kagami.log.StartDigest;
 import io.kagami.log.core.ProducerIdRange;
 import io.kagami.log.disk.FileDisk;
+import io.kagami.protocol.command.Times;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordView;

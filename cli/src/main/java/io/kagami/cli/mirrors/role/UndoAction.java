@@ -2,32 +2,121 @@ package io.kagami.cli.mirrors.role;
 
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.Change;
+import io.kagami.cli.mirrors.action.MirrorResult;
 import io.kagami.cli.mirrors.action.OperationAction;
+import io.kagami.cli.mirrors.action.OperationView;
+import io.kagami.cli.option.TimeoutConverter;
 import io.kagami.cli.view.Screen;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.command.Times;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.status.MirrorOperation;
+import java.time.Duration;
+import java.time.ZoneId;
+import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 
-/** {@code kagami mirrors undo}. */
+/** {@code kagami mirrors undo}: returns topics on the source to what they were before a mistake. */
 @Command(
         name = "undo",
         customSynopsis = "kagami mirrors undo NAME --topics TOPICS [--to TIME] [OPTIONS]",
-        description = {"Reverse a mistake on the source."},
-        footer = {"  kagami mirrors undo prod --topics orders"})
+        description = {
+            "Reverse a mistake on the source.",
+            "Returns a deleted or recreated topic, or the records that a wrong config or DeleteRecords has removed, with the same offsets. It waits until the topics' applications have stopped. Repeat the command to continue it."
+        },
+        footer = {
+            "  kagami mirrors undo prod --topics orders",
+            "  kagami mirrors undo prod --topics orders --to '2h ago'"
+        })
 public final class UndoAction extends OperationAction {
-    @Option(names = "--to", paramLabel = "TIME", description = "Return to the backup's last point before this time.")
+    @Option(
+            names = "--to",
+            paramLabel = "TIME",
+            description = "Return the topics and their groups to the backup of this time, such as 14:30 or '2h ago'.")
     private String to;
 
-    @Option(names = "--force", description = "Undo topics without those that share their transactions.")
+    @Option(
+            names = "--timeout",
+            paramLabel = "TIME",
+            converter = TimeoutConverter.class,
+            description = "How long to wait for the applications, or for progress (default: 10m).")
+    private Duration timeout = Duration.ofMinutes(10);
+
+    @Option(names = "--force", description = "With --to, leave out topics that share transactions with these.")
     private boolean force;
+
+    /** Null without {@code --to}. It is read once, so that the preview and the command mean the same time. */
+    private Long toTimeMs;
 
     public UndoAction(Screen screen, Clusters clusters) {
         super(screen, clusters, PrivateApi.UNDO_MIRROR_TOPICS, Change.UNDO);
     }
 
     @Override
+    protected int run() {
+        require(!force || to != null, "--force needs --to");
+        toTimeMs = to == null
+                ? null
+                : Times.parse(to, Platform.current().wallClock().millis(), ZoneId.systemDefault())
+                        .orElseThrow(() -> new ParameterException(
+                                spec.commandLine(),
+                                "--to " + Printable.of(to) + " is not a time. Times look like " + Times.EXAMPLES
+                                        + "."));
+        return super.run();
+    }
+
+    @Override
+    protected List<String> options() {
+        return force ? List.of("force") : List.of();
+    }
+
+    @Override
+    protected MirrorResult result() {
+        return super.result().asPlan();
+    }
+
+    @Override
     protected Optional<String> consequence() {
-        return Optional.empty();
+        return Optional.of(
+                "The source's topics are written anew from Kagami's copy. Their applications must be stopped until the command has succeeded.");
+    }
+
+    /** A relative time would mean a later point by then. */
+    @Override
+    protected String afterDryRun(MirrorResponse response) {
+        return suggest(
+                spec.name(),
+                List.of(mirror),
+                given("--topics", "--exclude", "--timeout", "--force")
+                        + (toTimeMs == null ? "" : " --to " + Times.format(toTimeMs)));
+    }
+
+    @Override
+    protected MirrorTopicsRequest request(List<String> options) {
+        return new MirrorTopicsRequest(
+                        mirror,
+                        selection.topics(),
+                        selection.exclude(),
+                        options,
+                        MirrorOperation.newId(),
+                        timeout.toMillis(),
+                        null)
+                .withToTime(toTimeMs);
+    }
+
+    @Override
+    protected OperationView openView() {
+        OperationView view = new OperationView(screen, json, mirror, topic -> false);
+        if (!dryRun) {
+            view.announce(
+                    "Stop the topics' producers and consumers now. Ctrl-C does not cancel the undo; 'kagami mirrors pause' does.");
+        }
+        return view;
     }
 }

@@ -7,10 +7,12 @@ import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.Removal;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.LeaderEvents;
 import io.kagami.mirror.ports.LocalPartitions.Position;
@@ -44,6 +46,7 @@ import org.slf4j.LoggerFactory;
 final class RetentionGaps {
     private static final Logger LOG = LoggerFactory.getLogger(RetentionGaps.class);
     private static final int BATCH_BYTES = 256 << 10;
+    private static final int RETAINED_CHUNKS_AT_ONCE = 8;
 
     private final LeaderContext mirror;
     private final SourceCluster source;
@@ -53,6 +56,7 @@ final class RetentionGaps {
     private final RetentionCheck retention;
     private final DeletionCheck deletions;
     private final LeaderEvents events;
+    private final Flow.Gate retainedChunks;
 
     /**
      * Continuations run only while {@code current} is true.
@@ -88,6 +92,7 @@ final class RetentionGaps {
             DeletionCheck deletions,
             LeaderEvents events) {
         this.events = events;
+        this.retainedChunks = new Flow.Gate(mirror.flow(), RETAINED_CHUNKS_AT_ONCE);
         this.mirror = mirror;
         this.source = source;
         this.planner = planner;
@@ -112,7 +117,7 @@ final class RetentionGaps {
             if (verdict == Verdict.UNKNOWN) {
                 handle(gap, follow);
             } else if (verdict != Verdict.DELETE) {
-                loseRecords(gap);
+                keepHandedOver(gap);
             } else {
                 unlessUnread(
                         gap,
@@ -120,6 +125,51 @@ final class RetentionGaps {
                         gap.sourceStart() > handedOver ? () -> loseRecords(gap.from(handedOver)) : follow);
             }
         }));
+    }
+
+    /** The topic keeps what its source deletes, so the log takes these records from the replicas that retain them. */
+    private void keepHandedOver(Gap gap) {
+        CopyBack copy = mirror.pushes()
+                .retained()
+                .pending(gap.id())
+                .filter(found -> !found.holders().isEmpty())
+                .orElse(null);
+        if (copy == null) {
+            loseRecords(gap);
+        } else if (Lifecycle.firstAlignment(gap.part().owner().state())) {
+            // After a crash, a first alignment would take the restored records for foreign ones. The first fetch finds
+            // the gap again.
+            gap.then().run();
+        } else {
+            findEnd(gap, end -> {
+                if (end <= gap.firstMissing()) {
+                    continueAt(gap, end);
+                } else {
+                    copyRetained(gap, copy, end);
+                }
+            });
+        }
+    }
+
+    private void copyRetained(Gap gap, CopyBack copy, long end) {
+        RetainedHistory history = new RetainedHistory(mirror, retainedChunks, gap.part(), copy, gap.current());
+        truncator.change(
+                gap.part(),
+                history.copy(gap.firstMissing(), Math.min(end, copy.endOffset())),
+                gap.current(),
+                gap.ifCurrent(reached -> {
+                    gap.part().owner().note(null);
+                    if (!reached) {
+                        loseRecords(gap);
+                    } else if (end > copy.endOffset()) {
+                        gap.retry().accept("the source has also deleted later records");
+                    } else {
+                        continueAt(gap, end);
+                    }
+                }),
+                gap.ifCurrent(failure -> gap.retry()
+                        .accept("the records that only this cluster keeps cannot be restored: "
+                                + Texts.reason(failure))));
     }
 
     /** A failover restores the handed-over records, so the partition halts if a group still needs them, or if that cannot be known. */

@@ -15,6 +15,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -90,10 +91,34 @@ final class LogStartFollower {
                 delete.run();
             } else if (verdict == Verdict.UNKNOWN && current.getAsBoolean()) {
                 check(part, current, delete);
+            } else if (verdict == Verdict.HELD && current.getAsBoolean()) {
+                notePassedGroups(part);
             } else {
                 moving.remove(part);
             }
         });
+    }
+
+    /** A running consumer soon resets its offset, after which nothing shows which of the held records it has skipped. */
+    private void notePassedGroups(PartitionFetch part) {
+        long endOffset = part.sourceStart();
+        long from = Math.max(part.reviewedOffset(), part.notedOffset());
+        mirror.onLoop(
+                from >= endOffset
+                        ? CompletableFuture.<Void>completedFuture(null)
+                        : deletions.notePassedGroups(new Deletion(part.id(), from, endOffset, part.sourceEnd())),
+                noted -> {
+                    part.onNoted(endOffset);
+                    moving.remove(part);
+                },
+                failure -> {
+                    LOG.atWarn()
+                            .addKeyValue("mirror", mirror.name())
+                            .addKeyValue("partition", part)
+                            .addKeyValue("reason", Texts.reason(failure))
+                            .log("Cannot record the groups that a deletion has passed");
+                    moving.remove(part);
+                });
     }
 
     private void review(PartitionFetch part, long endOffset, BooleanSupplier current, Runnable delete) {

@@ -50,6 +50,7 @@ public final class PartitionFetch {
     private long sourceEnd = -1;
     private long reviewedOffset;
     private long reviewedInAction;
+    private long notedOffset;
     private long copyStart;
     private Moment measuredAt = Moment.NEVER;
     private Moment caughtUpAt = Moment.NEVER;
@@ -182,6 +183,15 @@ public final class PartitionFetch {
     void onReviewed(long offset) {
         reviewedOffset = offset;
         reviewedInAction = owner().action();
+    }
+
+    /** The groups that held deletions below this offset have passed are in the ledger. */
+    long notedOffset() {
+        return notedOffset;
+    }
+
+    void onNoted(long offset) {
+        notedOffset = offset;
     }
 
     long sourceEnd() {

@@ -77,6 +77,13 @@ public final class DeletionReview implements DeletionCheck {
     }
 
     @Override
+    public CompletionStage<Void> notePassedGroups(Deletion deletion) {
+        return mirror.cluster().supports(Feature.UNDO)
+                ? Flow.attempt(() -> new Review(deletion, false).notePassedGroups())
+                : DONE;
+    }
+
+    @Override
     public CompletionStage<Optional<Mistake>> findMistakeInCopyBack(Deletion deletion) {
         return Flow.attempt(() -> new Review(deletion, true).findMistake());
     }
@@ -132,6 +139,21 @@ public final class DeletionReview implements DeletionCheck {
                     .thenCompose(loses -> loses ? judge() : ORDINARY);
         }
 
+        CompletableFuture<Void> notePassedGroups() {
+            return offsets.of(id.at(), startOffset, true).thenCompose(groups -> {
+                Map<String, Long> passed = isPurgeByStreams(groups) ? new TreeMap<>() : passed(groups);
+                passed.values().removeIf(offset -> offset < view().startOffset());
+                return passed.isEmpty()
+                        ? DONE
+                        : record(new Mistake(
+                                        id,
+                                        new Removal.Extent(Collections.min(passed.values()), endOffset),
+                                        cause(passed, Collections.min(passed.values())),
+                                        passed)
+                                .passedEntry(mirror.executor().nowMs()));
+            });
+        }
+
         /** Kafka purges no topic that is only compacted, so a wrong policy was reverted. The readers of such a topic often have no group. */
         private CompletableFuture<Optional<Mistake>> judge() {
             if (!isOnlyCompacted() || handedOver || mirror.config().syncs().destructiveConfigs()) {
@@ -171,7 +193,8 @@ public final class DeletionReview implements DeletionCheck {
                                 ? CompletableFuture.completedFuture(found)
                                 : confirm(
                                         startOffset,
-                                        "the source deleted these offsets, and not all of its groups could be read"));
+                                        "the source deleted these offsets, and not all of its groups could be read",
+                                        Map.of()));
             });
         }
 
@@ -192,16 +215,22 @@ public final class DeletionReview implements DeletionCheck {
 
         private CompletableFuture<Optional<Mistake>> confirm(Map<String, Long> passed) {
             long firstUnread = Math.max(startOffset, Collections.min(passed.values()));
-            String cause = "group " + Texts.named(passed.keySet(), Printable::of) + " had not read offsets "
-                    + firstUnread + " to " + (endOffset - 1) + " when the source deleted them";
-            return confirm(firstUnread, cause);
+            return confirm(
+                    firstUnread,
+                    cause(passed, firstUnread),
+                    mirror.cluster().supports(Feature.UNDO) ? passed : Map.of());
+        }
+
+        private String cause(Map<String, Long> passed, long firstUnread) {
+            return "group " + Texts.named(passed.keySet(), Printable::of) + " had not read offsets " + firstUnread
+                    + " to " + (endOffset - 1) + " when the source deleted them";
         }
 
         /** A mirror that applies destructive configs has not read them since the deletion. */
-        private CompletableFuture<Optional<Mistake>> confirm(long firstUnread, String cause) {
+        private CompletableFuture<Optional<Mistake>> confirm(long firstUnread, String cause, Map<String, Long> passed) {
             CompletableFuture<?> read =
                     mirror.config().syncs().destructiveConfigs() ? configs.read(List.of(id.topic())) : DONE;
-            Mistake mistake = new Mistake(id, new Removal.Extent(startOffset, endOffset), cause);
+            Mistake mistake = new Mistake(id, new Removal.Extent(startOffset, endOffset), cause, passed);
             return read.thenCompose(fresh -> despiteOutage(() -> losesRecordFrom(firstUnread)))
                     .thenApply(loses -> loses ? Optional.of(mistake) : Optional.empty());
         }

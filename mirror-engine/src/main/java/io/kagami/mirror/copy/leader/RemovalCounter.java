@@ -57,6 +57,14 @@ public final class RemovalCounter {
         return new RemovalCount(scan.records + unread - survivors, unread == 0 && !scan.overflowed);
     }
 
+    /** The first offset that retention keeps with these configs. Without any, it is the log start offset. */
+    public static long retainedOffset(LogView view, Map<String, String> configs, long nowMs) {
+        RemovalCounter counter = new RemovalCounter(configs, nowMs);
+        return configs.isEmpty() || !counter.hasPolicy("delete")
+                ? view.startOffset()
+                : Math.max(view.startOffset(), counter.retainedOffset(view));
+    }
+
     private boolean hasPolicy(String policy) {
         return configs.get("cleanup.policy").contains(policy);
     }

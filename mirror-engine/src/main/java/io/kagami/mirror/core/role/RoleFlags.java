@@ -26,7 +26,8 @@ public record RoleFlags(String mirror, Desired desired, Set<Permit> permits, For
     public static final Set<Permit> AFTER_HANDOVER = Set.of(Permit.HANDOVER, Permit.COPY_BACK);
 
     private static final Set<Permit> REFILL_MARKS = Set.of(Permit.RESTORE, Permit.COPY_BACK, Permit.RECOPYING);
-    private static final Set<Permit> STOP_OPTIONS = Set.of(Permit.LATEST_OFFSETS, Permit.OFFSET_GAP, Permit.CONSISTENT);
+    private static final Set<Permit> STOP_OPTIONS =
+            Set.of(Permit.LATEST_OFFSETS, Permit.OFFSET_GAP, Permit.CONSISTENT, Permit.UNDO);
     private static final Set<Permit> PERMISSIONS =
             Set.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY, Permit.ACCEPT_CONFIG);
 

@@ -37,6 +37,10 @@ public sealed interface TopicRole {
             return options.contains(Permit.CONSISTENT);
         }
 
+        public boolean isUndo() {
+            return options.contains(Permit.UNDO);
+        }
+
         public boolean hasOffsetGap() {
             return options.contains(Permit.OFFSET_GAP);
         }

@@ -2,7 +2,6 @@ package io.kagami.mirror.failover.leader;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.Removal;
 import io.kagami.log.core.Removal.Reason;
 import io.kagami.mirror.LeaderContext;
@@ -11,17 +10,15 @@ import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.copy.leader.LedPartition;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.RetainedRecords;
-import io.kagami.protocol.records.BatchSuffix;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,23 +32,19 @@ final class HandoverRestore {
     /** How long a failover waits for a holder that it needs. It covers a restart. */
     private static final long PATIENCE_MS = 60_000;
 
-    private static final long UPLOAD_POLL_MS = 250;
-
     private final LeaderContext mirror;
     private final Flow flow;
     private final Flow.Gate chunks;
     private final RetainedRecords retained;
     private final LedPartition part;
     private final MirrorPartition id;
-    private final long action;
+    private final ClosedLog closed;
 
     /** When reads began to fail, or -1. */
     private long failingSinceMs = -1;
 
     /** The log cannot be continued, because it could not be rewound. */
     private boolean abandoned;
-
-    private long uploadWaitMs;
 
     /** @param chunks bounds the batches that all partitions hold in memory */
     HandoverRestore(LeaderContext mirror, Flow.Gate chunks, LedPartition part) {
@@ -61,14 +54,14 @@ final class HandoverRestore {
         this.retained = mirror.pushes().retained();
         this.part = part;
         this.id = part.id();
-        this.action = part.action();
+        this.closed = new ClosedLog(mirror, part);
     }
 
     /** Closes the log to the mirror, and moves its end to where the retained records can continue it. */
     CompletionStage<?> close() {
-        CompletionStage<Position> closed = mirror.local().closeMirror(id, false);
+        CompletionStage<Position> closing = mirror.local().closeMirror(id, false);
         CopyBack copy = retained.pending(id).orElse(null);
-        return copy == null ? closed : flow.on(closed).thenCompose(log -> rewind(copy, log));
+        return copy == null ? closing : flow.on(closing).thenCompose(log -> rewind(copy, log));
     }
 
     private CompletableFuture<?> rewind(CopyBack copy, Position log) {
@@ -90,7 +83,7 @@ final class HandoverRestore {
                             ? completedFuture(log)
                             : flow.on(mirror.journal().lowerPositions(id.topicId(), id.partition(), first))
                                     .thenCompose(lowered -> {
-                                        requireCurrent();
+                                        closed.requireCurrent();
                                         return mirror.local().remove(id, removal);
                                     });
                 });
@@ -112,7 +105,9 @@ final class HandoverRestore {
         return flow.iterate(
                         !abandoned,
                         more -> !more,
-                        more -> awaitsUpload() ? awaitUpload() : chunks.run(() -> appendNext(copy)))
+                        more -> closed.awaitsUpload()
+                                ? closed.awaitUpload("restoring the handed-over records")
+                                : chunks.run(() -> appendNext(copy)))
                 .thenCompose(appended -> flow.on(mirror.local().force(id)))
                 .thenCompose(log -> {
                     // A record with an unknown outcome can still take effect, so the log must keep this end offset.
@@ -122,24 +117,9 @@ final class HandoverRestore {
                 .thenApply(stored -> null);
     }
 
-    /** If the upload stands still, the failover is worth the disk's margin. */
-    private boolean awaitsUpload() {
-        uploadWaitMs = mirror.cluster().awaitsUpload(id) ? uploadWaitMs + UPLOAD_POLL_MS : 0;
-        return uploadWaitMs > 0 && uploadWaitMs <= PATIENCE_MS;
-    }
-
-    private CompletableFuture<Boolean> awaitUpload() {
-        requireCurrent();
-        part.note("restoring the handed-over records as fast as they are offloaded to the bucket");
-        return flow.delay(UPLOAD_POLL_MS).thenApply(waited -> true);
-    }
-
     /** Completes with whether anything was appended. */
     private CompletableFuture<Boolean> appendNext(CopyBack copy) {
-        requireCurrent();
-        Position log = mirror.local()
-                .position(id)
-                .orElseThrow(() -> new Refused(Errors.KAFKA_STORAGE_ERROR.code(), "the log takes no writes"));
+        Position log = closed.position();
         if (log.endOffset() >= copy.endOffset()) {
             return completedFuture(false);
         }
@@ -151,27 +131,8 @@ final class HandoverRestore {
         return read(copy, from)
                 .thenCompose(batches -> !batches.hasRemaining()
                         ? completedFuture(false)
-                        : CompletableFuture.supplyAsync(
-                                        () -> continuing(log, batches),
-                                        mirror.pushes().readers())
-                                .thenCompose(next -> mirror.local()
-                                        .appendRestored(
-                                                id,
-                                                log.endOffset(),
-                                                next,
-                                                copy.original().removedOffset()))
+                        : closed.append(log, batches, copy.original().removedOffset())
                                 .thenApply(appended -> true));
-    }
-
-    /** The batches keep their leader epochs where that is possible, because committed group offsets refer to them. */
-    private static ByteBuffer continuing(Position log, ByteBuffer retained) {
-        ByteBuffer batches = BatchSuffix.from(log.endOffset(), retained);
-        for (int at = batches.position(); at < batches.limit(); at += BatchHeader.sizeInBytes(batches, at)) {
-            if (BatchHeader.magic(batches, at) >= 2 && BatchHeader.leaderEpoch(batches, at) < log.lastBatchEpoch()) {
-                BatchHeader.stampLeaderEpoch(batches, at, log.lastBatchEpoch());
-            }
-        }
-        return batches;
     }
 
     /** The buffer is empty if no holder has the offset, or if those that may have it have failed for too long. */
@@ -179,23 +140,16 @@ final class HandoverRestore {
         List<Integer> holders = copy.holders().stream()
                 .sorted(Comparator.comparing(node -> node != mirror.leadership().self()))
                 .toList();
-        return read(copy, offset, holders, null);
-    }
-
-    private CompletableFuture<ByteBuffer> read(CopyBack copy, long offset, List<Integer> holders, Throwable earlier) {
-        if (holders.isEmpty()) {
-            return onUnavailable(offset, earlier);
-        }
-        List<Integer> others = holders.subList(1, holders.size());
-        return flow.on(retained.read(holders.get(0), id, copy.pushId(), offset))
-                .handle((batches, failure) -> {
-                    if (failure != null || !batches.hasRemaining()) {
-                        return read(copy, offset, others, failure == null ? earlier : failure);
+        return Stages.branch(
+                flow.on(retained.readFromAny(holders, id, copy.pushId(), offset)),
+                batches -> {
+                    if (!batches.hasRemaining()) {
+                        return onUnavailable(offset, null);
                     }
                     failingSinceMs = -1;
                     return completedFuture(batches);
-                })
-                .thenCompose(next -> next);
+                },
+                failure -> onUnavailable(offset, failure));
     }
 
     private CompletableFuture<ByteBuffer> onUnavailable(long offset, Throwable failure) {
@@ -210,11 +164,5 @@ final class HandoverRestore {
                 .addKeyValue("reason", failure == null ? "no node retains them" : Texts.reason(failure))
                 .log("The failover continues without the handed-over records from this offset on");
         return completedFuture(ByteBuffer.allocate(0));
-    }
-
-    private void requireCurrent() {
-        if (part.action() != action) {
-            throw new Refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "the stop has been superseded");
-        }
     }
 }

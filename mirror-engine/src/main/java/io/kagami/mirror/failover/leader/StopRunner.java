@@ -88,6 +88,7 @@ public final class StopRunner {
         private final CompletableFuture<Void> done = new CompletableFuture<>();
         private final HandoverRestore handover;
         private final CutSteps cut;
+        private final UndoSteps undo;
         private StopSequence sequence;
 
         /** The offset at which the log must continue; 0 without an offset gap, and -1 until the coordinator has been asked. */
@@ -102,6 +103,7 @@ public final class StopRunner {
             this.action = part.action();
             this.sequence = StopSequence.begin(topic.desiredIndex());
             this.cut = new CutSteps(cuts, part, topic);
+            this.undo = new UndoSteps(mirror, events, positions, restoredChunks, part, topic);
 
             this.gapEnd = topic.role().lastStop().hasOffsetGap() ? -1 : 0;
             this.handover = new HandoverRestore(mirror, restoredChunks, part);
@@ -136,7 +138,9 @@ public final class StopRunner {
                 case CLOSE -> await(handover.close(), position -> sequence.closed());
                 case FORCE ->
                     await(
-                            cut.truncate().thenCompose(truncated -> local.force(id)),
+                            cut.truncate()
+                                    .thenCompose(truncated -> undo.rewrite())
+                                    .thenCompose(rewritten -> local.force(id)),
                             flushed -> sequence.forced(at(flushed)));
                 case POSITION -> {
                     LastPosition position = StopSequence.position(
@@ -155,7 +159,9 @@ public final class StopRunner {
                 case ABORT -> {
                     int epoch = sequence.epoch();
                     await(
-                            cut.commit(epoch).thenCompose(committed -> local.abortOpen(id, epoch)),
+                            cut.commit(epoch)
+                                    .thenCompose(committed -> undo.commit(epoch))
+                                    .thenCompose(committed -> local.abortOpen(id, epoch)),
                             aborted -> sequence.aborted());
                 }
                 case RESET -> reset();

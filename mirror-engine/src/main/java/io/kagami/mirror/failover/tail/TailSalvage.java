@@ -5,12 +5,15 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.mirror.Failpoint;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.failover.tail.Tails.Reading;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.operation.TopicResults;
 import io.kagami.mirror.operation.TopicSelection;
 import io.kagami.mirror.peer.PushCalls.TailRange;
+import io.kagami.mirror.peer.PushCalls.TailStep;
+import io.kagami.mirror.peer.PushCalls.Transactions;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -21,6 +24,7 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -28,7 +32,7 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Saves the tails of stopped topics in salvage files on their partitions' leaders. A request works for a bounded time, and the next one continues
+ * Saves the tails of stopped topics in salvage files on their partitions' leaders, or appends them to the topics. A request works for a bounded time, and the next one continues
  * from the stored offsets. Used on the mirror's loop only.
  */
 public final class TailSalvage {
@@ -37,14 +41,18 @@ public final class TailSalvage {
     private static final int PARTITIONS_AT_ONCE = 16;
 
     /** @param problem why the partition's tail cannot be saved any further now, or null */
-    private record Progress(Tail tail, long records, boolean continues, Notice problem) {
+    private record Progress(Tail tail, long records, long transactional, boolean continues, Notice problem) {
+        Progress(Tail tail, long records, boolean continues, Notice problem) {
+            this(tail, records, 0, continues, problem);
+        }
+
         /** No batch identifies such a position, so it is not stored: a later reuse of its offsets could not be noticed. */
         boolean isInGap() {
             return continues && tail.savedHash() == 0;
         }
 
         Progress end(Notice cause) {
-            return new Progress(tail, records, false, cause);
+            return new Progress(tail, records, transactional, false, cause);
         }
     }
 
@@ -69,19 +77,24 @@ public final class TailSalvage {
             List<LocalTopic> stopped = selection.topics().stream()
                     .filter(topic -> topic.role().isStopped())
                     .toList();
-            return measure(stopped).thenCompose(this::saveAll).thenApply(saved -> {
-                List<TopicResult> results = new ArrayList<>(selection.refused());
-                for (LocalTopic topic : selection.topics()) {
-                    if (saved.containsKey(topic.name())) {
-                        results.add(result(topic, saved.get(topic.name())));
-                    } else if (request.topics().contains(topic.name())) {
-                        StatusCode cause =
-                                topic.role().isStopped() ? StatusCode.TAIL_COPIED_BACK : StatusCode.TAIL_NOT_STOPPED;
-                        results.add(TopicResults.invalidState(topic.name(), cause.of()));
-                    }
-                }
-                return results;
-            });
+            Set<Permit> options = request.permits();
+            return (options.contains(Permit.APPEND) ? tails.appender().prune() : completedFuture(null))
+                    .thenCompose(pruned -> measure(stopped))
+                    .thenCompose(readings -> saveAll(readings, options))
+                    .thenApply(saved -> {
+                        List<TopicResult> results = new ArrayList<>(selection.refused());
+                        for (LocalTopic topic : selection.topics()) {
+                            if (saved.containsKey(topic.name())) {
+                                results.add(result(topic, saved.get(topic.name()), options));
+                            } else if (request.topics().contains(topic.name())) {
+                                StatusCode cause = topic.role().isStopped()
+                                        ? StatusCode.TAIL_COPIED_BACK
+                                        : StatusCode.TAIL_NOT_STOPPED;
+                                results.add(TopicResults.invalidState(topic.name(), cause.of()));
+                            }
+                        }
+                        return results;
+                    });
         }));
     }
 
@@ -91,10 +104,11 @@ public final class TailSalvage {
         });
     }
 
-    private CompletableFuture<Map<String, List<Progress>>> saveAll(Map<String, List<Reading>> readings) {
+    private CompletableFuture<Map<String, List<Progress>>> saveAll(
+            Map<String, List<Reading>> readings, Set<Permit> options) {
         List<Reading> all = readings.values().stream().flatMap(List::stream).toList();
         long deadlineMs = mirror.executor().elapsedMs() + WORK_MS;
-        return flow.each(all, PARTITIONS_AT_ONCE, reading -> save(reading, deadlineMs))
+        return flow.each(all, PARTITIONS_AT_ONCE, reading -> save(reading, deadlineMs, options))
                 .thenApply(progress -> {
                     Map<String, List<Progress>> byTopic = new TreeMap<>();
                     readings.keySet().forEach(name -> byTopic.put(name, new ArrayList<>()));
@@ -105,7 +119,7 @@ public final class TailSalvage {
                 });
     }
 
-    private CompletableFuture<Progress> save(Reading reading, long deadlineMs) {
+    private CompletableFuture<Progress> save(Reading reading, long deadlineMs, Set<Permit> options) {
         Tail tail = reading.tail();
         Progress none = new Progress(tail, 0, false, null);
         if (reading.unknown() != null) {
@@ -124,7 +138,10 @@ public final class TailSalvage {
                         sum -> !sum.continues()
                                 || (mirror.executor().elapsedMs() >= deadlineMs
                                         && (!sum.isInGap() || sum.tail().savedOffset() == tail.savedOffset())),
-                        sum -> step(reading, sum, to).exceptionally(failure -> sum.end(notSaved(failure))))
+                        sum -> (options.contains(Permit.APPEND)
+                                        ? append(reading, sum, to, options)
+                                        : step(reading, sum, to))
+                                .exceptionally(failure -> sum.end(notSaved(failure))))
                 .thenApply(sum ->
                         sum.continues() || sum.problem() != null || sum.tail().savedOffset() >= tail.endOffset()
                                 ? sum
@@ -137,15 +154,69 @@ public final class TailSalvage {
         return flow.retry(RETRY_MS, () -> tails.comparer().leader(id).salvageTail(id, range(reading, tail, to)))
                 .thenCompose(step -> {
                     Failpoint.reached("salvage:after-ledger");
-                    int hash = step.nextOffset() == tail.savedOffset() ? tail.savedHash() : step.lastHash();
-                    Tail saved = tail.savedTo(step.nextOffset(), reading.leaderEpoch(), hash);
-                    Progress next = new Progress(saved, sum.records() + step.records(), step.nextOffset() < to, null);
-                    if (next.isInGap()) {
-                        return completedFuture(next);
-                    }
-                    tails.stored().put(id.topicId(), id.partition(), saved);
-                    return tails.stored().flush().thenApply(stored -> next);
+                    return advance(reading, sum, step, 0, to, true);
                 });
+    }
+
+    private CompletableFuture<Progress> append(Reading reading, Progress sum, long to, Set<Permit> options) {
+        boolean dryRun = options.contains(Permit.DRY_RUN);
+        Transactions transactions = transactions(reading.topic(), options);
+        // After an export, the source has this cluster's own records above the common offset.
+        Tail tail = sum.tail();
+        Tail from =
+                tail.matchedOffset() > tail.savedOffset() ? tail.savedTo(tail.matchedOffset(), tail.epoch(), 0) : tail;
+        return Flow.attempt(() -> tails.appender()
+                        .step(
+                                reading.topic(),
+                                reading.key().partition(),
+                                range(reading, from, to),
+                                transactions,
+                                dryRun))
+                .thenCompose(step -> advance(
+                        reading,
+                        sum,
+                        new TailStep(step.nextOffset(), step.records(), step.lastHash()),
+                        step.transactional(),
+                        to,
+                        !dryRun))
+                .thenApply(next -> transactions == Transactions.STOP && next.transactional() > 0
+                        ? next.end(StatusCode.TAIL_HAS_TRANSACTIONS.of())
+                        : next);
+    }
+
+    /** Applications that resume from their group offsets compute their transactions again. No log says which input a transaction had. */
+    private Transactions transactions(LocalTopic topic, Set<Permit> options) {
+        if (options.contains(Permit.APPEND_TRANSACTIONS)) {
+            return Transactions.APPEND;
+        }
+        if (options.contains(Permit.SKIP_TRANSACTIONS)
+                || topic.role().lastStop().isConsistent()) {
+            return Transactions.SKIP;
+        }
+        boolean hasGroups = mirror.cluster().topicsOf(mirror.name()).stream()
+                .filter(each -> each.role().isStopped())
+                .map(tails::receipt)
+                .anyMatch(receipt -> receipt == null || receipt.hasGroups());
+        return hasGroups ? Transactions.STOP : Transactions.APPEND;
+    }
+
+    private CompletableFuture<Progress> advance(
+            Reading reading, Progress sum, TailStep step, long transactional, long to, boolean store) {
+        MirrorPartition id = reading.id();
+        Tail tail = sum.tail();
+        int hash = step.nextOffset() == tail.savedOffset() ? tail.savedHash() : step.lastHash();
+        Tail saved = tail.savedTo(step.nextOffset(), reading.leaderEpoch(), hash);
+        Progress next = new Progress(
+                saved,
+                sum.records() + step.records(),
+                sum.transactional() + transactional,
+                step.nextOffset() < to,
+                null);
+        if (next.isInGap() || !store) {
+            return completedFuture(next);
+        }
+        tails.stored().put(id.topicId(), id.partition(), saved);
+        return tails.stored().flush().thenApply(stored -> next);
     }
 
     private TailRange range(Reading reading, Tail tail, long to) {
@@ -164,15 +235,21 @@ public final class TailSalvage {
         return StatusCode.TAIL_NOT_SAVED.of(Texts.reason(failure));
     }
 
-    private TopicResult result(LocalTopic topic, List<Progress> partitions) {
+    private TopicResult result(LocalTopic topic, List<Progress> partitions, Set<Permit> options) {
         Map<String, List<Integer>> failed = IntStream.range(0, partitions.size())
                 .filter(number -> partitions.get(number).problem() != null)
                 .boxed()
                 .collect(Collectors.groupingBy(
                         number -> partitions.get(number).problem().code(), TreeMap::new, Collectors.toList()));
         List<Notice> causes = new ArrayList<>();
-        causes.add(StatusCode.TAIL_SAVED
-                .of(partitions.stream().mapToLong(Progress::records).sum())
+        long records = partitions.stream().mapToLong(Progress::records).sum();
+        boolean appends = options.contains(Permit.APPEND);
+        long skipped = appends && transactions(topic, options) == Transactions.SKIP
+                ? partitions.stream().mapToLong(Progress::transactional).sum()
+                : 0;
+        causes.add((appends
+                        ? StatusCode.TAIL_APPENDED.of(records).with("skipped", skipped == 0 ? null : skipped)
+                        : StatusCode.TAIL_SAVED.of(records))
                 .with("stopId", topic.desiredIndex())
                 .with("firstMark", TailRange.firstMark(topic.desiredIndex()))
                 .with("endMark", TailRange.firstMark(topic.desiredIndex() + 1)));

@@ -78,6 +78,7 @@ public final class Tails {
     private final Receipts receipts;
     private final StoredTails stored;
     private final TailComparer comparer;
+    private final TailAppender appender;
 
     public Tails(MirrorContext mirror, SourceCluster source, MirrorPeers peers, Receipts receipts) {
         this.mirror = mirror;
@@ -85,10 +86,15 @@ public final class Tails {
         this.receipts = receipts;
         this.stored = new StoredTails(mirror);
         this.comparer = new TailComparer(mirror, peers);
+        this.appender = new TailAppender(mirror, comparer);
     }
 
     TailComparer comparer() {
         return comparer;
+    }
+
+    public TailAppender appender() {
+        return appender;
     }
 
     void removeIf(Predicate<Uuid> topicIds) {

@@ -328,8 +328,9 @@ final class HandoverGroups {
         SeenOffset seen = seen(topic, key, found);
         boolean changed = found != seen.offset() && found != seen.replacement();
         if (found >= 0 && found != own) {
-            // A frozen cluster returns an earlier state, which includes the offsets that it has only synced.
+            // A frozen cluster and an undo return an earlier state, which includes the offsets that were only synced.
             if (!mirror.isFrozen()
+                    && !isUndo(topic)
                     && (changed || seen.replacement() < 0)
                     && (isAsSynced(key.group(), topic, key.partition(), own)
                             || (beforeStop && isUnconsumed(topic, key.partition(), found, own)))) {
@@ -349,6 +350,13 @@ final class HandoverGroups {
             outcome.rewound().add(key.group());
         }
         return found != own;
+    }
+
+    private boolean isUndo(PushedTopic topic) {
+        return mirror.cluster()
+                .topic(topic.name())
+                .filter(local -> local.role().lastStop().isUndo())
+                .isPresent();
     }
 
     /** The plan cannot read a group without an ACL for it, so an unknown offset counts as a change only if it is among the pushed records. */

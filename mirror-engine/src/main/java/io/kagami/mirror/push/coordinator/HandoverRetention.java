@@ -32,9 +32,10 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
 
     Optional<Notice> obstacle() {
         DestinationConfigs local = peers.localConfigs(topic.name());
+        List<String> shorter = topic.push().target().configs().shorterRetention(local);
+        boolean undo = operation.request().selection().permits().contains(Permit.UNDO);
         return acceptable().filter(cause -> !isAccepted()).or(() -> PushResults.naming(
-                        StatusCode.HANDOVER_DELETES,
-                        topic.push().target().configs().shorterRetention(local))
+                        StatusCode.HANDOVER_DELETES, undo ? UndoTarget.conflicts(shorter) : shorter)
                 .findAny());
     }
 

@@ -17,6 +17,7 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.PushProgress;
+import io.kagami.mirror.push.core.SavedTarget;
 import io.kagami.mirror.push.core.TargetMemory;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.ledger.LedgerEntry;
@@ -28,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Runs one operation that starts or ends pushes. Its topics are names, which the receiving broker has authorized. Used on the mirror's loop only. */
@@ -40,10 +42,16 @@ final class PushCommand implements Runnable {
     private final Operation operation;
     private final TopicRequest request;
     private final Set<String> unnamed;
+    private final Function<String, CompletableFuture<SavedTarget>> undos;
     private int done;
     private boolean salvageReported;
 
-    PushCommand(PushPeers peers, PushStages stages, Operation operation) {
+    PushCommand(
+            PushPeers peers,
+            PushStages stages,
+            Operation operation,
+            Function<String, CompletableFuture<SavedTarget>> undos) {
+        this.undos = undos;
         this.peers = peers;
         this.mirror = peers.mirror();
         this.stages = stages;
@@ -192,7 +200,9 @@ final class PushCommand implements Runnable {
             // The mirror would not copy it back after the handover.
             throw new Halt(StatusCode.EXCLUDED_BY_RULE.of(rule));
         }
-        return new PushStart(peers, operation, local, !unnamed.contains(local.name())).run();
+        return (request.permits().contains(Permit.UNDO) ? undos.apply(local.name()) : completedFuture(SavedTarget.NONE))
+                .thenCompose(
+                        saved -> new PushStart(peers, operation, local, !unnamed.contains(local.name()), saved).run());
     }
 
     private CompletableFuture<TopicResult> end(String name) {

@@ -57,11 +57,15 @@ final class PushPlan {
     private static final List<AclOperation> ALWAYS_NEEDED =
             List.of(AclOperation.READ, AclOperation.WRITE, AclOperation.DESCRIBE_CONFIGS, AclOperation.ALTER_CONFIGS);
 
+    /** @param undo whether the topic returns to what it was before a mistake, so that its new shape on the target need not stay */
+    record Options(boolean mayRecreate, boolean acceptsConfigs, boolean undo) {}
+
     private final PushPeers peers;
     private final LocalTopic local;
     private final Topic target;
     private final boolean mayRecreate;
     private final boolean acceptsConfigs;
+    private final boolean undo;
 
     /** The topic's last push, if it had this target topic. */
     private final Optional<Push> earlier;
@@ -83,12 +87,13 @@ final class PushPlan {
     private boolean recreates;
     private Recreation saved;
 
-    private PushPlan(PushPeers peers, LocalTopic local, Topic target, boolean mayRecreate, boolean acceptsConfigs) {
+    private PushPlan(PushPeers peers, LocalTopic local, Topic target, Options options) {
         this.peers = peers;
         this.local = local;
         this.target = target;
-        this.mayRecreate = mayRecreate;
-        this.acceptsConfigs = acceptsConfigs;
+        this.mayRecreate = options.mayRecreate();
+        this.acceptsConfigs = options.acceptsConfigs();
+        this.undo = options.undo();
         this.earlier = peers.mirror()
                 .pushes()
                 .find(local.name())
@@ -101,13 +106,8 @@ final class PushPlan {
     }
 
     static CompletableFuture<PushPlan> of(
-            PushPeers peers,
-            LocalTopic local,
-            Topic target,
-            boolean mayRecreate,
-            boolean acceptsConfigs,
-            OriginCheck origin) {
-        PushPlan plan = new PushPlan(peers, local, target, mayRecreate, acceptsConfigs);
+            PushPeers peers, LocalTopic local, Topic target, Options options, OriginCheck origin) {
+        PushPlan plan = new PushPlan(peers, local, target, options);
         return plan.inspect()
                 .thenCompose(inspected -> plan.checkOrigin(origin))
                 .thenCompose(checked -> peers.topics().mayWriteMarkers(local.name()))
@@ -128,7 +128,7 @@ final class PushPlan {
     private CompletableFuture<Void> inspect() {
         if (target.exists() && target.id().equals(Uuid.ZERO_UUID)) {
             refusals.add(StatusCode.PUSH_UNSUPPORTED.of("the topic has no ID; raise inter.broker.protocol.version"));
-        } else if (target.partitions() > local.partitions()) {
+        } else if (target.partitions() > local.partitions() && !(undo && mayRecreate)) {
             refusals.add(StatusCode.PUSH_MORE_PARTITIONS.of(target.partitions(), local.partitions()));
         } else if (target.allows(AclOperation.READ) && target.allows(AclOperation.DESCRIBE_CONFIGS)) {
             return (target.exists() ? inspectExisting() : inspectNew())
@@ -175,14 +175,8 @@ final class PushPlan {
         return peers.topics().template(target, local.partitions()).thenCompose(found -> {
             Template defaults = found.orElseThrow(() -> new Refused(
                     Errors.TOPIC_ALREADY_EXISTS.code(), "the topic is being created or deleted on the target"));
-            // Kafka's own default is one replica.
-            int replicas = Math.max(
-                    defaults.replicas(),
-                    Math.min(
-                            peers.mirror().cluster().replicationFactor(),
-                            target.brokers().size()));
             template = orSaved(
-                    replicas,
+                    enoughReplicas(defaults.replicas()),
                     interrupted.isPresent()
                             ? defaults.configs()
                             : defaults.configs().forNewTopic(peers.localConfigs(local.name())));
@@ -199,6 +193,15 @@ final class PushPlan {
         });
     }
 
+    /** Kafka's own default is one replica. */
+    private int enoughReplicas(int replicas) {
+        return Math.max(
+                replicas,
+                Math.min(
+                        peers.mirror().cluster().replicationFactor(),
+                        target.brokers().size()));
+    }
+
     private Template orSaved(int replicas, TargetConfigs configs) {
         return interrupted
                 .map(saved -> new Template(saved.replicas(), configs.withMissing(saved.overrides())))
@@ -212,8 +215,13 @@ final class PushPlan {
                     // A push that has not restored the configs still knows the real ones.
                     DestinationConfigs own = peers.localConfigs(local.name());
                     described = configs;
+                    // A client may have created the topic anew, with the target's defaults.
+                    boolean replaced = undo
+                            && mayRecreate
+                            && earlier.isEmpty()
+                            && !target.id().equals(local.sourceTopicId());
                     template = orSaved(
-                            target.replicas(),
+                            replaced ? enoughReplicas(target.replicas()) : target.replicas(),
                             earlier.filter(push -> push.isActive() || configs.areOfPush(own))
                                     .map(push -> configs.withoutPush(push.configBaseline(), own))
                                     .orElse(configs));
@@ -225,7 +233,13 @@ final class PushPlan {
                 })
                 .thenCompose(later -> requireQuiet())
                 .thenCompose(quiet -> {
-                    List<Notice> failures = earlier.flatMap(Push::divergence).or(() -> taken(target)).stream()
+                    List<Notice> failures = earlier
+                            .flatMap(Push::divergence)
+                            .or(() -> taken(target))
+                            .or(() -> Optional.of(
+                                            StatusCode.PUSH_MORE_PARTITIONS.of(target.partitions(), local.partitions()))
+                                    .filter(cause -> target.partitions() > local.partitions()))
+                            .stream()
                             .toList();
                     return failures.isEmpty()
                             ? survey().thenCompose(surveyed -> obstaclesWithHistory())
@@ -296,7 +310,11 @@ final class PushPlan {
 
     PushCalls.Target partition(TargetLog log) {
         return new PushCalls.Target(
-                target.id(), log, template.configs().isCompacted(), target.allows(AclOperation.DELETE));
+                target.id(),
+                log,
+                template.configs().isCompacted(),
+                target.allows(AclOperation.DELETE),
+                undo ? UndoTarget.retention(template.configs(), peers.localConfigs(local.name())) : Map.of());
     }
 
     private CompletableFuture<Void> survey() {

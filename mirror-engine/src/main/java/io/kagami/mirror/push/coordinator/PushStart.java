@@ -2,6 +2,7 @@ package io.kagami.mirror.push.coordinator;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.operation.Operation;
@@ -15,6 +16,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.coordinator.TargetReaders.Readers;
 import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
 import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.push.core.SavedTarget;
 import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.mirror.push.core.TargetMemory.GroupPartition;
 import io.kagami.mirror.push.core.TargetMemory.Recreation;
@@ -37,8 +39,9 @@ import org.apache.kafka.common.protocol.Errors;
  * Used on the mirror's loop only.
  *
  * @param named whether the command names the topic, instead of selecting it by a pattern
+ * @param kept what an undo has of the target's records
  */
-record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean named) {
+record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean named, SavedTarget kept) {
     CompletableFuture<TopicResult> run() {
         boolean recreate = operation.request().selection().permits().contains(Permit.RECREATE);
         PushedTopic running = peers.mirror().pushed(local.name()).orElse(null);
@@ -84,7 +87,15 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
     }
 
     private CompletableFuture<PushPlan> plan(Topic target, boolean recreate, boolean acceptsConfigs) {
-        return PushPlan.of(peers, local, target, recreate, acceptsConfigs, new OriginCheck(peers, local, named));
+        return PushPlan.of(
+                peers,
+                local,
+                target,
+                new PushPlan.Options(
+                        recreate,
+                        acceptsConfigs,
+                        operation.request().selection().permits().contains(Permit.UNDO)),
+                new OriginCheck(peers, local, named));
     }
 
     private CompletableFuture<TopicResult> carryOut(PushPlan plan) {
@@ -117,15 +128,29 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
     private CompletableFuture<BackupStep> salvage(
             MirrorPartition id, PushCalls.Target target, PushCalls.TailRange saved) {
         TargetLog log = target.log();
+        SavedTarget.Range skipped =
+                kept.rangeOf(target.topicId(), id.partition()).orElse(null);
+        if (skipped != null) {
+            long end = Math.min(skipped.from(), log.endOffset());
+            return salvage(id, target.below(end), saved, log.startOffset())
+                    .thenCompose(before -> salvage(id, target, saved, Math.max(skipped.to(), log.startOffset()))
+                            .thenApply(before::then));
+        }
         if (log.isEmpty()) {
             return retry(() -> peers.atLeader(id, leader -> leader.survey(id, target)))
                     .thenApply(survey -> BackupStep.of(
                             new SalvageStep(log.endOffset(), 0, survey.start().verifiedOffset())));
         }
+        return salvage(id, target, saved, log.startOffset());
+    }
+
+    private CompletableFuture<BackupStep> salvage(
+            MirrorPartition id, PushCalls.Target target, PushCalls.TailRange saved, long fromOffset) {
+        long endOffset = target.log().endOffset();
         return peers.flow()
                 .iterate(
-                        BackupStep.of(new SalvageStep(log.startOffset(), 0, log.endOffset())),
-                        sum -> sum.salvaged().nextOffset() >= log.endOffset(),
+                        BackupStep.of(new SalvageStep(fromOffset, 0, endOffset)),
+                        sum -> sum.salvaged().nextOffset() >= endOffset,
                         sum -> retry(() ->
                                         salvageStep(id, target, sum.salvaged().nextOffset(), saved))
                                 .thenApply(sum::then));
@@ -143,12 +168,17 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
         if (!plan.recreates()) {
             return completedFuture(List.of());
         }
+        requireAppended(plan);
         return retry(() -> peers.tails().saved(local))
                 .thenCompose(saved -> peers.flow()
                         .each(
                                 peers.mirror()
                                         .partitionsOf(local)
-                                        .subList(0, plan.logs().size()),
+                                        .subList(
+                                                0,
+                                                Math.min(
+                                                        local.partitions(),
+                                                        plan.logs().size())),
                                 PushPeers.PARTITIONS_AT_ONCE,
                                 id -> salvage(
                                         id,
@@ -172,6 +202,18 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
                     }
                     return all.stream().map(SalvageStep::commonOffset).toList();
                 });
+    }
+
+    /** A partition that this cluster lacks cannot be salvaged, so an undo must have all its records. */
+    private void requireAppended(PushPlan plan) {
+        List<Long> ends = plan.logs().stream().map(TargetLog::endOffset).toList();
+        List<Integer> grown = kept.grown(plan.target().id(), ends);
+        if (!grown.isEmpty() && plan.earlier().isEmpty()) {
+            throw new Halt(StatusCode.PUSH_ACTIVE_WRITERS.of(Texts.named(grown, String::valueOf)));
+        }
+        if (!kept.complete() && ends.stream().skip(local.partitions()).anyMatch(end -> end > 0)) {
+            throw new Halt(StatusCode.PUSH_MORE_PARTITIONS.of(ends.size(), local.partitions()));
+        }
     }
 
     /** Takes one step and fails, until the target's metadata shows the wanted topic. That topic gets a plan of its own. */
@@ -220,7 +262,7 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
                     plan.template().replicas(),
                     plan.template().configs().overrides(),
                     commonOffsets,
-                    readers.offsets());
+                    readers.offsetsBelow(local.partitions()));
             return peers.remember(local.topicId(), peers.memory(local.name()).withRecreation(saved))
                     .thenRun(() -> plan.onSaved(saved));
         });

@@ -14,6 +14,7 @@ import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.LocalPushes.StageChange;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.push.core.SavedTarget;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.source.TargetGroups;
@@ -48,6 +49,7 @@ public final class Pushes {
 
     private final PushPeers peers;
     private final PushStages stages;
+    private Function<String, CompletableFuture<SavedTarget>> undos = topic -> completedFuture(SavedTarget.NONE);
 
     public Pushes(
             MirrorContext mirror,
@@ -73,7 +75,13 @@ public final class Pushes {
     }
 
     public Runnable push(Operation operation) {
-        return new PushCommand(peers, stages, operation);
+        return new PushCommand(peers, stages, operation, undos);
+    }
+
+    /** @param saved tells the push of an undo what it need not salvage of a topic */
+    public UndoTarget forUndos(Function<String, CompletableFuture<SavedTarget>> saved) {
+        undos = saved;
+        return new UndoTarget(peers);
     }
 
     public Runnable handOver(Operation operation) {

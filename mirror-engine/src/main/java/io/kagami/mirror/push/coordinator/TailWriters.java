@@ -41,15 +41,21 @@ final class TailWriters {
     /** Completes with their producer IDs, where -1 stands for all without idempotence. The partitions are read in turn, to bound the memory. */
     CompletableFuture<SortedSet<Long>> find(List<TargetLog> logs, List<PushProgress> known) {
         return peers.flow()
-                .each(peers.mirror().partitionsOf(local).subList(0, logs.size()), 1, id -> {
-                    long mirrored = id.partition() < known.size()
-                            ? known.get(id.partition()).origin().commonOffset()
-                            : 0;
-                    TargetLog log = logs.get(id.partition());
-                    long end = log.lastStableOffset();
-                    return read(
-                            id, Math.max(Math.max(mirrored, log.startOffset()), end - OFFSETS_MAX), end, FETCHES_MAX);
-                })
+                .each(
+                        peers.mirror().partitionsOf(local).subList(0, Math.min(local.partitions(), logs.size())),
+                        1,
+                        id -> {
+                            long mirrored = id.partition() < known.size()
+                                    ? known.get(id.partition()).origin().commonOffset()
+                                    : 0;
+                            TargetLog log = logs.get(id.partition());
+                            long end = log.lastStableOffset();
+                            return read(
+                                    id,
+                                    Math.max(Math.max(mirrored, log.startOffset()), end - OFFSETS_MAX),
+                                    end,
+                                    FETCHES_MAX);
+                        })
                 .whenComplete((done, failure) -> reader.close())
                 .thenApply(done -> writers);
     }

@@ -36,6 +36,13 @@ public final class TargetReaders {
      */
     public record Readers(Map<GroupPartition, SavedOffset> offsets, Set<String> active, Set<String> hidden) {
         public static final Readers NONE = new Readers(Map.of(), Set.of(), Set.of());
+
+        /** The offsets of the partitions that a topic with this many has. */
+        public Map<GroupPartition, SavedOffset> offsetsBelow(int partitions) {
+            Map<GroupPartition, SavedOffset> remaining = new HashMap<>(offsets);
+            remaining.keySet().removeIf(key -> key.partition() >= partitions);
+            return remaining;
+        }
     }
 
     private final TargetClient client;

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import org.apache.kafka.common.Uuid;
 
@@ -98,6 +99,34 @@ final class LogComparer {
                     .thenCompose(taken -> taken)
                     .whenComplete((result, failure) -> fetched.close());
         }));
+    }
+
+    /** One response of the other cluster: its committed batches from an offset on, and the hash of the last batch. */
+    record Committed(List<BatchView> batches, long nextOffset, int lastHash) {}
+
+    /** Reads without comparing. The batches are valid until the result of the work, which runs on a reader thread, completes. */
+    <T> CompletableFuture<T> read(SourceKey key, long from, long to, Function<Committed, CompletionStage<T>> work) {
+        return steps.run(() -> fetch(key, from, FETCH_BYTES).thenCompose(fetched -> context.flow()
+                .delay(Math.min(QUOTA_PAUSE_MAX_MS, fetched.throttleMs()))
+                .thenComposeAsync(
+                        later -> {
+                            Batches read = Batches.of(
+                                    fetched.batches(),
+                                    next -> fetched.aborted(),
+                                    fetched.throttleMs() > 0
+                                            ? from
+                                            : fetched.startOffset() > from ? fetched.startOffset() : to);
+                            long next = Math.max(from, Math.min(to, read.nextOffset()));
+                            return work.apply(new Committed(
+                                    read.all().stream()
+                                            .filter(Batches.Batch::visible)
+                                            .map(Batches.Batch::view)
+                                            .toList(),
+                                    next,
+                                    hashAt(read, next - 1)));
+                        },
+                        context.mirror().pushes().readers())
+                .whenComplete((result, failure) -> fetched.close())));
     }
 
     /** The hash of the target's batch that ends at this offset, or 0 if there is none. */

@@ -314,12 +314,13 @@ final class PartitionPush {
         }
     }
 
-    /** The log start offset on this cluster, or 0 if it is unknown. */
+    /** The first offset that the target gets, or 0 if it is unknown. */
     long firstOffset() {
         return context.mirror()
                 .pushes()
                 .log(id)
-                .map(log -> log.view().startOffset())
+                .map(log -> Math.max(
+                        log.view().startOffset(), store.stored().origin().fillOffset()))
                 .orElse(0L);
     }
 

@@ -5,12 +5,16 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.copy.fetch.FlightBudget;
+import io.kagami.mirror.copy.leader.RemovalCounter;
 import io.kagami.mirror.core.Completeness;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.meters.LagMeters;
 import io.kagami.mirror.peer.PushCalls;
+import io.kagami.mirror.peer.PushCalls.Append;
+import io.kagami.mirror.peer.PushCalls.AppendStep;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
@@ -20,6 +24,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.RetainedRecords;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.push.core.PushCost;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.source.RangeReader;
 import io.kagami.mirror.source.SourceCluster;
@@ -28,10 +33,13 @@ import io.kagami.protocol.MirrorMessages.ReplicaFinding;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
 import io.kagami.protocol.status.PushState;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -60,6 +68,9 @@ public final class PushLeader implements PushCalls {
     private MirrorExecutor.Cancel timer;
 
     private long ticks;
+
+    /** The partitions with a step of {@link TailAppend} under way. */
+    private final Set<MirrorPartition> appending = new HashSet<>();
 
     public PushLeader(LeaderContext mirror, SourceCluster cluster, FlightBudget budget, RangeReader ranges) {
         this.mirror = mirror;
@@ -167,6 +178,31 @@ public final class PushLeader implements PushCalls {
     @Override
     public CompletionStage<PushCalls.TailStep> salvageTail(MirrorPartition partition, PushCalls.TailRange range) {
         return new RemoteSalvage(context, partition).tail(range);
+    }
+
+    @Override
+    public CompletionStage<AppendStep> appendTail(MirrorPartition partition, Append append) {
+        if (!appending.add(partition)) {
+            throw new Refused(Errors.CONCURRENT_TRANSACTIONS.code(), "an earlier append is still running");
+        }
+        return context.flow()
+                .on(Flow.attempt(new TailAppend(context, partition, append)::run))
+                .whenComplete((step, failure) -> appending.remove(partition));
+    }
+
+    @Override
+    public CompletionStage<PushCost> estimate(MirrorPartition partition, Map<String, String> retention) {
+        LeaderLog log = mirror.local()
+                .log(partition)
+                .orElseThrow(() -> new Refused(
+                        Errors.NOT_LEADER_OR_FOLLOWER.code(),
+                        "the log of " + partition + " is offline, or its leader is changing"));
+        long nowMs = mirror.executor().nowMs();
+        return CompletableFuture.supplyAsync(
+                () -> CostEstimate.of(
+                        log,
+                        new PushProgress.Origin(0, 0, RemovalCounter.retainedOffset(log.view(), retention, nowMs))),
+                mirror.pushes().readers(log.view(), 0));
     }
 
     @Override

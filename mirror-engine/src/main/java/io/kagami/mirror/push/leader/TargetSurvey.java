@@ -3,6 +3,7 @@ package io.kagami.mirror.push.leader;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.NotLocalException;
+import io.kagami.mirror.copy.leader.RemovalCounter;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.peer.PushCalls;
@@ -201,12 +202,16 @@ final class TargetSurvey {
     }
 
     private PushProgress start(PushProgress known, LeaderLog local) {
-        long leading = local.view().startOffset() - log.endOffset();
+        long first = log.isEmpty()
+                ? RemovalCounter.retainedOffset(
+                        local.view(), target.retention(), context.flow().loop().nowMs())
+                : local.view().startOffset();
+        long leading = first - log.endOffset();
         boolean fills = log.isEmpty() && leading > (target.canFill() ? 0 : MARKED_START_MAX);
         PushProgress.Origin origin = new PushProgress.Origin(
                 known.origin().commonOffset(),
                 log.endOffset(),
-                fills ? local.view().startOffset() : known.origin().fillOffset());
+                fills ? first : known.origin().fillOffset());
         PushProgress.Compaction compaction =
                 log.isEmpty() ? new PushProgress.Compaction(Long.MAX_VALUE, 0, 0) : known.compaction();
         return new PushProgress(

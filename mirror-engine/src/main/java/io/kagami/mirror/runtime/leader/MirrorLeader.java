@@ -56,6 +56,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -325,6 +327,17 @@ public final class MirrorLeader implements LeaderCalls {
     @Override
     public CompletionStage<List<ForwardStatus>> forwardStatuses(List<MirrorPartition> ids) {
         return CompletableFuture.completedFuture(forwards.statuses(ids));
+    }
+
+    @Override
+    public CompletionStage<Map<String, Set<Long>>> transactionalProducers(List<MirrorPartition> ids) {
+        Map<String, Set<Long>> byTopic = new TreeMap<>();
+        return mirror.flow()
+                .each(ids, REPORTS_IN_FLIGHT, id -> mirror.flow()
+                        .on(mirror.local().transactionalProducers(id))
+                        .thenApply(producers -> byTopic.computeIfAbsent(id.topic(), topic -> new TreeSet<>())
+                                .addAll(producers)))
+                .thenApply(all -> byTopic);
     }
 
     @Override

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -56,6 +57,15 @@ public record SyncRound(
     public long stableOffset(Uuid topicId, int partition, Progress progress) {
         End end = end(topicId, partition);
         return progress.stableOffset() < 0 && covered && end.excuse() == null ? end.offset() : progress.stableOffset();
+    }
+
+    /** Whether logs with these end offsets, by topic and partition, have all that the source had after the round. */
+    public boolean isWithin(Map<Uuid, List<Long>> logEnds) {
+        return logEnds.entrySet().stream()
+                .allMatch(topic -> IntStream.range(0, topic.getValue().size()).allMatch(partition -> {
+                    long end = end(topic.getKey(), partition).offset();
+                    return end >= 0 && end <= topic.getValue().get(partition);
+                }));
     }
 
     boolean isPassed(Uuid topicId, int partition, Progress progress) {

@@ -167,6 +167,25 @@ public final class CoveredStore {
         changedRows.add(row);
     }
 
+    /**
+     * The offsets of the newest round that lets no group skip work if some logs return to these end offsets, by group and partition.
+     *
+     * @param ends by topic and partition; empty if transactions may be open there, so that only a covered round counts
+     */
+    public Map<String, Map<Integer, GroupPosition>> offsetsWithin(Uuid topicId, Map<Uuid, List<Long>> ends) {
+        long round = rounds.all().stream()
+                .filter(each -> each.covered() || (!ends.isEmpty() && each.isWithin(ends)))
+                .mapToLong(SyncRound::id)
+                .max()
+                .orElse(0);
+        Map<String, Map<Integer, GroupPosition>> offsets = new TreeMap<>();
+        histories
+                .getOrDefault(topicId, Map.of())
+                .forEach((group, partitions) -> partitions.forEach((partition, history) ->
+                        offsets.computeIfAbsent(group, any -> new TreeMap<>()).put(partition, history.nearest(round))));
+        return offsets;
+    }
+
     boolean hasOffsets(Uuid topicId) {
         return histories.containsKey(topicId);
     }

@@ -1,4 +1,73 @@
 package io.kagami.mirror.undo.core;
 
-/** What the stop of an undo does to one log. */
-public record LogRewrite() {}
+import io.kagami.mirror.core.Cuts;
+import java.util.List;
+import org.apache.kafka.common.Uuid;
+
+/** What the stop of an undo does to one log, before it stores the last mirrored position. */
+public record LogRewrite(Prefix prefix, Rewind rewind) {
+    /** Puts back what an abandoned rewrite has removed. */
+    public static final LogRewrite ROLLBACK = new LogRewrite(null, null);
+
+    /** A salvage file with the offsets from {@code startOffset} on. */
+    public record SavedFile(int node, String path, long startOffset) {}
+
+    /**
+     * Deleted records that return below the log's start.
+     *
+     * @param files ascending
+     * @param logStartOffset that of the log when the undo was planned
+     */
+    public record Prefix(List<SavedFile> files, long logStartOffset) {
+        public long startOffset() {
+            return files.get(0).startOffset();
+        }
+
+        /** Where the next file or the log continues a file. The file also has later markers of its transactions, which those repeat. */
+        public long endOf(int index) {
+            return index + 1 < files.size() ? files.get(index + 1).startOffset() : logStartOffset;
+        }
+    }
+
+    /**
+     * The log in a point of the backup.
+     *
+     * @param topicId the topic's at that time
+     * @param beganAtMs when the undo was planned; later truncations are its own
+     * @param compactedMax a log that is compacted beyond this offset lacks records of the point
+     * @param removedOffset below it, the point lacks tombstones and transaction markers
+     * @param expiredMs older records need not return
+     * @param committed the producers whose transaction is committed although it is open at the end offset
+     */
+    public record Rewind(
+            String point,
+            Uuid topicId,
+            long pointTimeMs,
+            long beganAtMs,
+            long startOffset,
+            long endOffset,
+            long compactedMax,
+            long removedOffset,
+            long expiredMs,
+            List<Long> committed) {
+        /** The clocks of the nodes that have dated the point and a truncation may differ. */
+        private static final long SKEW_MS = 60_000;
+
+        /** Whether the log has grown from the point's. If not, none of its records may be in the point. */
+        public boolean isPrefixOf(Uuid logTopicId, Cuts truncations) {
+            return topicId.equals(logTopicId)
+                    && truncations.all().stream()
+                            .noneMatch(cut -> cut.offset() < endOffset
+                                    && cut.atMs() > pointTimeMs - SKEW_MS
+                                    && cut.atMs() <= beganAtMs);
+        }
+    }
+
+    public static LogRewrite of(Prefix prefix) {
+        return new LogRewrite(prefix, null);
+    }
+
+    public static LogRewrite of(Rewind rewind) {
+        return new LogRewrite(null, rewind);
+    }
+}

@@ -1,4 +1,4 @@
-package io.kagami.broker.tools.bucket;
+package io.kagami.protocol.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.kagami.broker.tools.bucket;
+package io.kagami.protocol.command;
 
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -16,8 +16,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Reads times as people type them, and prints them in UTC. An ambiguous time means its earliest reading. */
-final class Times {
-    static final String EXAMPLES =
+public final class Times {
+    public static final String EXAMPLES =
             "2027-01-01T14:30:00Z, '2027-01-01 14:30', 14:30, 'yesterday 14:30 UTC', '2h ago' or epoch milliseconds";
 
     private static final int LENGTH_MAX = 100;
@@ -41,7 +41,7 @@ final class Times {
      *
      * @param local the zone of a time that names none
      */
-    static OptionalLong parse(String typed, long nowMs, ZoneId local) {
+    public static OptionalLong parse(String typed, long nowMs, ZoneId local) {
         String text = typed.strip().replaceAll("\\s+", " ");
         if (text.length() > LENGTH_MAX) {
             return OptionalLong.empty();
@@ -105,11 +105,11 @@ final class Times {
     }
 
     /** With milliseconds, so that a point's time selects that point. */
-    static String format(long timeMs) {
+    public static String format(long timeMs) {
         return UTC.format(Instant.ofEpochMilli(timeMs));
     }
 
-    static String duration(long ms) {
+    public static String duration(long ms) {
         long minutes = ms / 60_000;
         if (minutes < 2) {
             return String.format(Locale.ROOT, ms < 10_000 ? "%.1f s" : "%.0f s", ms / 1_000.0);

@@ -1,0 +1,184 @@
+package io.kagami.mirror.push.coordinator;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalGroups;
+import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
+import io.kagami.mirror.push.core.PushCost;
+import io.kagami.mirror.push.core.TargetConfigs;
+import io.kagami.mirror.source.TargetClient;
+import io.kagami.mirror.status.TargetLog;
+import io.kagami.mirror.sync.configs.core.DestinationConfigs;
+import io.kagami.mirror.sync.configs.core.RetentionRules;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.protocol.Errors;
+
+/** What an undo needs to know of the source before it stops a topic, including all that its push and handover would refuse. Used on the mirror's loop only. */
+public final class UndoTarget {
+    private static final Set<String> RETENTION = Set.of("retention.ms", "retention.bytes");
+    private static final List<AclOperation> NEEDED = List.of(
+            AclOperation.READ,
+            AclOperation.WRITE,
+            AclOperation.DELETE,
+            AclOperation.DESCRIBE_CONFIGS,
+            AclOperation.ALTER_CONFIGS);
+
+    /** @param configs the target's defaults if the topic does not exist */
+    public record State(Topic topic, List<TargetLog> logs, TargetConfigs configs) {}
+
+    private final PushPeers peers;
+
+    UndoTarget(PushPeers peers) {
+        this.peers = peers;
+    }
+
+    /** Fails with a {@link Halt} if a right is missing. */
+    public CompletableFuture<State> read(LocalTopic local) {
+        return peers.topics().describe(local.name()).thenCompose(topic -> {
+            List<AclOperation> missing = NEEDED.stream()
+                    .filter(operation -> !topic.allows(operation))
+                    .toList();
+            if (!missing.isEmpty()) {
+                throw new Halt(TargetClient.denied(missing, local.name()));
+            }
+            return topic.exists()
+                    ? peers.logsOf(topic)
+                            .thenCombine(
+                                    peers.topics().configs(local.name(), topic.controller()),
+                                    (logs, configs) -> new State(topic, logs, configs))
+                    : peers.topics()
+                            .template(topic, local.partitions())
+                            .thenApply(template -> new State(
+                                    topic,
+                                    List.of(),
+                                    template.orElseThrow(() -> new Refused(
+                                                    Errors.TOPIC_ALREADY_EXISTS.code(),
+                                                    "the topic is being created or deleted on the source"))
+                                            .configs()));
+        });
+    }
+
+    /** Completes with the cost of the push, or fails with a {@link Halt}. */
+    public CompletableFuture<PushCost> check(LocalTopic local, State state) {
+        DestinationConfigs own = peers.localConfigs(local.name());
+        TargetConfigs configs = state.configs();
+        List<String> conflicts = conflicts(configs.shorterRetention(own));
+        if (state.topic().exists() && state.topic().id().equals(Uuid.ZERO_UUID)) {
+            throw new Halt(StatusCode.PUSH_UNSUPPORTED.of("the topic has no ID; raise inter.broker.protocol.version"));
+        }
+        if (configs.hasOldFormat()) {
+            throw new Halt(StatusCode.PUSH_UNSUPPORTED.of("raise the topic's message.format.version"));
+        }
+        if (!conflicts.isEmpty()) {
+            throw new Halt(StatusCode.HANDOVER_DELETES.of(Texts.some(conflicts)));
+        }
+        if (state.topic().replicas() > state.topic().brokers().size()) {
+            throw new Halt(StatusCode.UNDO_NOT_BEGUN.of("the topic has "
+                    + state.topic().replicas() + " replicas, and fewer brokers of the source are running"));
+        }
+        HandoverGroups groups = new HandoverGroups(peers, List.of(local.name()));
+        return peers.topics()
+                .mayWriteMarkers(local.name())
+                .thenAccept(may -> refuse(may ? Optional.empty() : Optional.of(TargetClient.markersDenied())))
+                .thenCompose(allowed -> peers.topics().template(state.topic(), local.partitions()))
+                .thenCompose(mayCreate -> groups.missingAcls())
+                .thenAccept(UndoTarget::refuse)
+                .thenCompose(allowed -> groups.otherTypes())
+                .thenAccept(UndoTarget::refuse)
+                .thenCompose(accepted -> state.topic().exists()
+                        ? peers.topics().alter(local.name(), changes(local, state), true)
+                        : completedFuture(null))
+                .thenCompose(valid -> peers.flow()
+                        .each(peers.mirror().partitionsOf(local), PushPeers.PARTITIONS_AT_ONCE, id -> peers.atLeader(
+                                        id, leader -> leader.estimate(id, retention(configs, own)))
+                                .thenApply(cost -> {
+                                    refuse(cost.refusal(id.partition()));
+                                    configs.sizeLimit(own)
+                                            .ifPresent(limit -> refuse(cost.excess(id.partition(), limit)));
+                                    return cost;
+                                })))
+                .thenApply(costs -> costs.stream().reduce(PushCost.NONE, PushCost::plus));
+    }
+
+    private static void refuse(Optional<Notice> cause) {
+        cause.ifPresent(found -> {
+            throw new Halt(found);
+        });
+    }
+
+    /** The configs that the handover would change on the source. A null value removes an override. */
+    public Map<String, String> changes(LocalTopic local, State state) {
+        return state.configs()
+                .afterHandover(
+                        new TargetConfigs.Baseline(state.configs().original(), List.of()),
+                        peers.localConfigs(local.name()));
+    }
+
+    /** Whether this cluster retains more than the source will. */
+    public boolean keepsHistory(LocalTopic local, State state) {
+        return !retention(state.configs(), peers.localConfigs(local.name())).isEmpty();
+    }
+
+    /** The limits of the source's own retention, if this cluster keeps a longer history. See {@link PushCalls.Target#retention}. */
+    static Map<String, String> retention(TargetConfigs target, DestinationConfigs own) {
+        List<String> shorter = target.shorterRetention(own);
+        if (!RetentionRules.hasOwnRetention(own) || Collections.disjoint(shorter, RETENTION)) {
+            return Map.of();
+        }
+        Map<String, String> limits = new TreeMap<>(Map.of("cleanup.policy", own.value("cleanup.policy")));
+        RETENTION.forEach(
+                key -> limits.put(key, shorter.contains(key) ? target.values().get(key) : "-1"));
+        return limits;
+    }
+
+    /** Of the configs by which the source removes more, those that an undo cannot tolerate. The copy-back restores what retention removes. */
+    static List<String> conflicts(List<String> keys) {
+        return keys.stream().filter(key -> !RETENTION.contains(key)).toList();
+    }
+
+    /** The groups that have members on either cluster, of those that read the topic or whose offsets the handover must set. */
+    public CompletableFuture<Set<String>> activeGroups(LocalTopic local, State state) {
+        Set<String> active = new TreeSet<>();
+        return (state.topic().exists()
+                        ? peers.readers().of(state.topic()).thenAccept(readers -> active.addAll(readers.active()))
+                        : completedFuture(null))
+                .thenCompose(listed -> groups(local))
+                .thenCompose(
+                        groups -> peers.flow().each(groups.keySet(), PushPeers.GROUPS_AT_ONCE, group -> peers.groups()
+                                .hasMembers(group)
+                                .thenApply(members -> (members
+                                                || !groups.get(group)
+                                                        .subscribed()
+                                                        .isEmpty())
+                                        && active.add(group))))
+                .thenApply(all -> active);
+    }
+
+    /** The groups of the topic on this cluster that the mirror selects. */
+    public CompletableFuture<Map<String, LocalGroups.Standing>> groups(LocalTopic local) {
+        return peers.flow()
+                .on(peers.mirror().groups().standings(Set.of(local.name())))
+                .thenApply(all -> {
+                    Map<String, LocalGroups.Standing> selected = new TreeMap<>(all);
+                    selected.keySet()
+                            .removeIf(group ->
+                                    !peers.mirror().config().syncs().groups().matches(group));
+                    return selected;
+                });
+    }
+}

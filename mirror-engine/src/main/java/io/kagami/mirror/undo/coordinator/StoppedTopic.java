@@ -1,0 +1,128 @@
+package io.kagami.mirror.undo.coordinator;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.peer.PushCalls.TailRange;
+import io.kagami.mirror.peer.PushCalls.Transactions;
+import io.kagami.mirror.ports.LocalCluster;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.push.coordinator.UndoTarget;
+import io.kagami.mirror.push.core.SavedTarget;
+import io.kagami.mirror.status.TargetLog;
+import io.kagami.mirror.undo.core.UndoPlan;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.status.StatusCode;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntToLongFunction;
+import java.util.function.LongConsumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The steps of an undo between a topic's stop and its push. Both can be repeated. Used on the mirror's loop only. */
+record StoppedTopic(UndoContext context, LocalTopic topic) {
+    private UndoPlan plan() {
+        return context.plans().get(topic.name()).orElseThrow(() -> new Halt(StatusCode.SUPERSEDED.of()));
+    }
+
+    private CompletableFuture<Void> store(UnaryOperator<UndoPlan> change) {
+        return context.retry(() -> context.plans().put(Map.of(topic.name(), change.apply(plan()))));
+    }
+
+    /** By partition, where the mirrored records end. */
+    private CompletableFuture<List<Long>> positions() {
+        return context.retry(() -> context.leaders().stopReports(List.of(topic)).thenApply(reports -> {
+            if (reports.size() < topic.partitions() || reports.stream().anyMatch(report -> report.position() == null)) {
+                throw new LocalCluster.Refused(
+                        Errors.LEADER_NOT_AVAILABLE.code(),
+                        "a leader of " + topic.name() + " has not reported its stop");
+            }
+            return reports.stream()
+                    .sorted(Comparator.comparingInt(report -> report.id().partition()))
+                    .map(report -> report.position().endOffset())
+                    .toList();
+        }));
+    }
+
+    /** Gives the topic the configs and group offsets that the handover takes to the source. */
+    CompletableFuture<Void> prepare(Optional<PastState> past, List<LedgerEntry> deletions) {
+        Map<String, String> configs =
+                past.map(state -> state.configChanges(topic.name())).orElse(Map.of());
+        List<LedgerEntry> own = deletions.stream()
+                .filter(entry -> entry.topicId().equals(topic.topicId()))
+                .toList();
+        return (configs.isEmpty()
+                        ? completedFuture(null)
+                        : context.retry(
+                                () -> context.mirror().cluster().configs().alter(topic.name(), configs)))
+                .thenCompose(altered -> positions())
+                .thenCompose(
+                        ends -> context.retry(() -> context.statuses(topic).thenCompose(statuses -> new GroupRewind(
+                                        context,
+                                        topic,
+                                        TopicReview.offsetTargets(topic.name(), plan(), statuses, ends, own, past))
+                                .run(statuses))));
+    }
+
+    /**
+     * Appends what only the source has, unless the topic has returned to a point. Then stores which of the source's records this cluster has.
+     *
+     * @param onAppended receives the number of records of each step
+     */
+    CompletableFuture<Void> takeOver(UndoTarget.State source, LongConsumer onAppended) {
+        boolean mirrored = source.topic().id().equals(topic.sourceTopicId());
+        List<Integer> partitions =
+                IntStream.range(0, source.logs().size()).boxed().toList();
+        return positions()
+                .thenCompose(ends -> {
+                    IntToLongFunction from = partition -> mirrored && partition < ends.size() ? ends.get(partition) : 0;
+                    if (plan().hasPoint()) {
+                        return completedFuture(partitions.stream()
+                                .filter(partition -> mirrored && partition < ends.size())
+                                .map(partition -> new SavedTarget.Range(
+                                        ends.get(partition),
+                                        Math.max(
+                                                ends.get(partition),
+                                                plan().mirroredEnds().get(partition))))
+                                .toList());
+                    }
+                    // The partitions that share a log here take turns.
+                    return context.flow()
+                            .each(
+                                    partitions,
+                                    source.logs().size() > topic.partitions() ? 1 : UndoContext.TOPICS_AT_ONCE,
+                                    partition -> append(
+                                            source.topic().id(),
+                                            partition,
+                                            from.applyAsLong(partition),
+                                            source.logs().get(partition),
+                                            onAppended));
+                })
+                .thenCompose(ranges ->
+                        store(plan -> plan.with(new SavedTarget(source.topic().id(), ranges, !plan.hasPoint()))));
+    }
+
+    private CompletableFuture<SavedTarget.Range> append(
+            Uuid sourceTopicId, int partition, long from, TargetLog log, LongConsumer onAppended) {
+        long to = log.endOffset();
+        return context.flow()
+                .iterate(from, next -> next >= to || log.isEmpty(), next -> context.appender()
+                        .step(
+                                topic,
+                                partition,
+                                new TailRange(topic.desiredIndex(), sourceTopicId, from, List.of(), next, to),
+                                Transactions.APPEND,
+                                false)
+                        .thenApply(step -> {
+                            onAppended.accept(step.records());
+                            return step.nextOffset();
+                        }))
+                .thenApply(end -> new SavedTarget.Range(Math.min(from, to), to));
+    }
+}

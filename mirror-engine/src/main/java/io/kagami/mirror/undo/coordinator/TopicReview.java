@@ -1,0 +1,264 @@
+package io.kagami.mirror.undo.coordinator;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.SourceLoss;
+import io.kagami.mirror.failover.stop.core.StopRules;
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.push.coordinator.UndoTarget;
+import io.kagami.mirror.push.core.SavedTarget;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.TargetLog;
+import io.kagami.mirror.sync.configs.core.DestinationConfigs;
+import io.kagami.mirror.sync.configs.core.EffectiveConfigs;
+import io.kagami.mirror.sync.configs.core.HeldRecords;
+import io.kagami.mirror.sync.configs.core.RetentionRules;
+import io.kagami.mirror.undo.core.LogRewrite;
+import io.kagami.mirror.undo.core.LogRewrite.Prefix;
+import io.kagami.mirror.undo.core.LogRewrite.SavedFile;
+import io.kagami.mirror.undo.core.Mistake;
+import io.kagami.mirror.undo.core.OffsetTargets;
+import io.kagami.mirror.undo.core.UndoPlan;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+
+/**
+ * What the undo of one mirrored topic would do, from one look at both clusters. It changes nothing. Its methods throw a {@link Halt} for what no
+ * waiting removes. Used on the mirror's loop only.
+ *
+ * @param deletions the topic's unacknowledged ones
+ * @param past empty unless the topic returns to a point
+ */
+record TopicReview(
+        UndoContext context,
+        LocalTopic topic,
+        UndoTarget.State source,
+        List<PartitionStatus> statuses,
+        List<LedgerEntry> deletions,
+        Optional<PastState> past) {
+    /** A partition that has failed for one of these reasons still has a good copy. */
+    private static final List<StatusCode> KEPT =
+            List.of(StatusCode.RETENTION_GAP_KEPT, StatusCode.RETENTION_GAP_HALTED);
+
+    private MirrorContext mirror() {
+        return context.mirror();
+    }
+
+    private DestinationConfigs configs() {
+        return mirror().destinationConfigs(mirror().cluster().configs().overrides(topic.name()));
+    }
+
+    /** @param all deletions of any topics */
+    TopicReview with(List<LedgerEntry> all) {
+        return new TopicReview(
+                context,
+                topic,
+                source,
+                statuses,
+                all.stream()
+                        .filter(entry -> entry.topicId().equals(topic.topicId()))
+                        .toList(),
+                past);
+    }
+
+    private Position log(int partition) {
+        return statuses.get(partition).log().orElseThrow();
+    }
+
+    private boolean isMirroredTopic() {
+        return source.topic().exists() && source.topic().id().equals(topic.sourceTopicId());
+    }
+
+    /** The partitions that both clusters have. */
+    private IntStream shared() {
+        return IntStream.range(
+                0,
+                isMirroredTopic() ? Math.min(topic.partitions(), source.logs().size()) : 0);
+    }
+
+    Optional<Mistake> mistake() {
+        DestinationConfigs own = configs();
+        Map<String, String> values = source.configs().values();
+        if (!isMirroredTopic()) {
+            return Optional.of(source.topic().exists() ? Mistake.RECREATED : Mistake.DELETED);
+        } else if (HeldRecords.marked(own).any()
+                || own.heldBy(EffectiveConfigs.of(values, source.configs().overridden()))
+                        .any()) {
+            return Optional.of(Mistake.CONFIG);
+        }
+        return shared().anyMatch(partition -> prefix(partition).isPresent())
+                        || statuses.stream().anyMatch(TopicReview::isKept)
+                ? Optional.of(Mistake.DELETE_RECORDS)
+                : Optional.empty();
+    }
+
+    private static boolean isKept(PartitionStatus status) {
+        return status.error() != null && KEPT.stream().anyMatch(status.error()::is);
+    }
+
+    /** The files with records that the source has deleted by mistake, and that the log lacks. */
+    Optional<Prefix> prefix(int partition) {
+        long start = log(partition).startOffset();
+        Map<Long, SavedFile> files = new TreeMap<>();
+        deletions.stream()
+                .filter(entry ->
+                        entry.partition() == partition && entry.salvaged() != null && entry.firstOffset() < start)
+                .sorted(Comparator.comparingLong(LedgerEntry::lastOffset))
+                .forEach(entry -> files.put(
+                        entry.firstOffset(),
+                        new SavedFile(
+                                entry.salvaged().broker(), entry.salvaged().path(), entry.firstOffset())));
+        return files.isEmpty() ? Optional.empty() : Optional.of(new Prefix(List.copyOf(files.values()), start));
+    }
+
+    UndoPlan plan(long toTimeMs) {
+        Map<Integer, LogRewrite> rewrites = new TreeMap<>();
+        for (int partition = 0; partition < topic.partitions(); partition++) {
+            int number = partition;
+            past.map(state -> LogRewrite.of(state.rewind(topic.name(), number)))
+                    .or(() -> prefix(number).map(LogRewrite::of))
+                    .ifPresent(rewrite -> rewrites.put(number, rewrite));
+        }
+        return new UndoPlan(
+                topic.topicId(),
+                topic.desiredIndex(),
+                past.map(state -> state.point().key()).orElse(""),
+                toTimeMs,
+                past.filter(PastState::transactional).isPresent(),
+                rewrites,
+                ends(),
+                UndoPlan.Stage.PLANNED,
+                SavedTarget.NONE);
+    }
+
+    private List<Long> ends() {
+        return statuses.stream()
+                .map(status -> status.log().orElseThrow().endOffset())
+                .toList();
+    }
+
+    /** Throws if the undo would lose records, or cannot work. */
+    void requirePossible() {
+        for (PartitionStatus status : statuses) {
+            if (status.phase() == Phase.FAILED
+                    && status.state().retryAttempt() < 0
+                    && SourceLoss.of(status.state()).isEmpty()
+                    && !isKept(status)) {
+                throw new Halt(
+                        StatusCode.UNDO_IMPOSSIBLE.of("partition " + status.id().partition() + " has failed: "
+                                + status.error().cause()));
+            }
+        }
+        if (shared().anyMatch(partition -> source.logs().get(partition).startOffset()
+                < mirror().leftOut(statuses.get(partition).id()).endOffset())) {
+            throw new Halt(StatusCode.UNDO_IMPOSSIBLE.of(
+                    "the source has older records that the mirror's start position has left out, and would lose them"));
+        }
+        if (past.isPresent() && past.get().partitions(topic.name()) > topic.partitions()) {
+            throw new Halt(StatusCode.UNDO_IMPOSSIBLE.of("it had more partitions at that time"));
+        }
+        if (past.isPresent()
+                && !isMirroredTopic()
+                && source.logs().stream().skip(topic.partitions()).anyMatch(log -> log.endOffset() > 0)) {
+            throw new Halt(
+                    StatusCode.UNDO_IMPOSSIBLE.of(
+                            "the source's new topic has records in further partitions; undo the recreation without --to first"));
+        }
+    }
+
+    /** Why the topic cannot be stopped yet. */
+    Optional<String> obstacle() {
+        Optional<String> refilling = StopRules.forceReason(topic, statuses, mirror()::handedOverOffset)
+                .filter(cause -> statuses.stream().noneMatch(TopicReview::isKept))
+                .map(Notice::cause);
+        if (refilling.isPresent() || !isMirroredTopic()) {
+            return refilling;
+        } else if (source.logs().size() > topic.partitions()) {
+            return Optional.of("the source has partitions that are not mirrored yet");
+        }
+        return shared().filter(partition -> !isKept(statuses.get(partition))
+                        && log(partition).highWatermark()
+                                < source.logs().get(partition).endOffset())
+                .mapToObj(partition -> "partition " + partition + " has not caught up")
+                .findFirst();
+    }
+
+    /** Whether the logs are about to follow a deletion on the source, which may first be saved in a file. */
+    boolean awaitsDeletion() {
+        return hasUnfollowedDeletion()
+                && !RetentionRules.hasOwnRetention(configs())
+                && !HeldRecords.marked(configs()).deleted();
+    }
+
+    /**
+     * Whether the source lacks records that its retention would keep. A topic with its own retention keeps those without a hold or a file.
+     *
+     * @param retainedStarts the sum of the offsets at which the source's logs would begin
+     */
+    boolean lacksRetained(long retainedStarts) {
+        return source.logs().stream().mapToLong(TargetLog::startOffset).sum() > retainedStarts;
+    }
+
+    /** Whether the source has deleted records that the log still has, for whatever reason. */
+    boolean hasUnfollowedDeletion() {
+        return shared().anyMatch(partition -> log(partition).startOffset()
+                < Math.min(
+                        source.logs().get(partition).startOffset(),
+                        log(partition).endOffset()));
+    }
+
+    OffsetTargets offsetTargets(UndoPlan plan) {
+        return offsetTargets(topic.name(), plan, statuses, ends(), deletions, past);
+    }
+
+    /** @param ends of the mirrored records */
+    static OffsetTargets offsetTargets(
+            String topic,
+            UndoPlan plan,
+            List<PartitionStatus> statuses,
+            List<Long> ends,
+            List<LedgerEntry> deletions,
+            Optional<PastState> past) {
+        List<Long> starts = new ArrayList<>();
+        List<Long> lasts = new ArrayList<>();
+        for (int partition = 0; partition < statuses.size(); partition++) {
+            LogRewrite rewrite = plan.rewrites().getOrDefault(partition, LogRewrite.ROLLBACK);
+            long start = statuses.get(partition).log().orElseThrow().startOffset();
+            starts.add(
+                    rewrite.rewind() != null
+                            ? rewrite.rewind().startOffset()
+                            : rewrite.prefix() != null ? rewrite.prefix().startOffset() : start);
+            lasts.add(rewrite.rewind() != null ? rewrite.rewind().endOffset() : ends.get(partition));
+        }
+        return past.map(state -> new OffsetTargets(starts, lasts, state.offsets(topic), true, state.isAtCut(topic)))
+                .orElseGet(() -> OffsetTargets.afterDeletions(starts, lasts, deletions));
+    }
+
+    /** The offsets that the source has used since this cluster's copy ends. */
+    long newerOffsets() {
+        return IntStream.range(0, source.logs().size())
+                .mapToLong(partition -> {
+                    TargetLog log = source.logs().get(partition);
+                    boolean mirrored = isMirroredTopic() && partition < topic.partitions();
+                    return mirrored && !isKept(statuses.get(partition))
+                            ? 0
+                            : Math.max(
+                                    0,
+                                    log.endOffset()
+                                            - Math.max(
+                                                    log.startOffset(),
+                                                    mirrored ? log(partition).endOffset() : 0));
+                })
+                .sum();
+    }
+}

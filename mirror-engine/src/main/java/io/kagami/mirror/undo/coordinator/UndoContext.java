@@ -1,0 +1,96 @@
+package io.kagami.mirror.undo.coordinator;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.OperationRequest;
+import io.kagami.mirror.failover.tail.TailAppender;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.operation.StoredRows;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LocalCluster;
+import io.kagami.mirror.push.coordinator.Pushes;
+import io.kagami.mirror.push.coordinator.UndoTarget;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.sync.Syncs;
+import io.kagami.mirror.undo.core.UndoPlan;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.status.MirrorOperation;
+import io.kagami.protocol.status.StatusCode;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+
+/** What the undos of one coordinator share. Used on the mirror's loop only. */
+record UndoContext(
+        MirrorContext mirror,
+        PartitionLeaders leaders,
+        Syncs syncs,
+        Pushes pushes,
+        UndoTarget target,
+        TailAppender appender,
+        StoredRows<UndoPlan> plans,
+        Function<OperationRequest, CompletionStage<MirrorOperation>> submit) {
+    /** How long a step is repeated. It covers an election on either cluster. */
+    private static final long RETRY_MS = 20_000;
+
+    static final int TOPICS_AT_ONCE = 16;
+
+    Flow flow() {
+        return mirror.flow();
+    }
+
+    <T> CompletableFuture<T> retry(Supplier<? extends CompletionStage<T>> step) {
+        return flow().retry(RETRY_MS, step);
+    }
+
+    LocalCluster.LocalTopic topic(String name) {
+        return mirror.cluster().topic(name).orElseThrow(() -> new Halt(StatusCode.SUPERSEDED.of()));
+    }
+
+    /** Fails unless every leader has reported its log. */
+    CompletableFuture<List<PartitionStatus>> statuses(LocalCluster.LocalTopic topic) {
+        return leaders.statuses(List.of(topic.name())).thenApply(snapshot -> {
+            List<PartitionStatus> statuses = snapshot.of(topic.name());
+            if (statuses.size() < topic.partitions()
+                    || statuses.stream().anyMatch(status -> status.log().isEmpty())) {
+                throw new LocalCluster.Refused(
+                        Errors.LEADER_NOT_AVAILABLE.code(),
+                        "a partition of " + topic.name() + " has no leader on this cluster, or its log is offline");
+            }
+            return statuses;
+        });
+    }
+
+    /** Empty if the topic has no plan. */
+    Optional<UndoPlan.Position> position(String name) {
+        return plans.get(name).map(plan -> mirror.cluster()
+                .topic(name)
+                .filter(topic -> mirror.name().equals(topic.mirror()))
+                .map(topic -> plan.position(topic.topicId(), topic.desiredIndex(), topic.role()))
+                .orElse(UndoPlan.Position.SUPERSEDED));
+    }
+
+    /** Whether an undo has stopped the topic, and has not handed it over yet. */
+    boolean isUnderWay(String name) {
+        return position(name)
+                .filter(
+                        Set.of(UndoPlan.Position.STOPPING, UndoPlan.Position.STOPPED, UndoPlan.Position.PUSHED)
+                                ::contains)
+                .isPresent();
+    }
+
+    /** The unacknowledged deletions of the topics' records. */
+    CompletableFuture<List<LedgerEntry>> deletions(Collection<Uuid> topicIds) {
+        return retry(() -> mirror.ledger()
+                .unacknowledged(entry -> entry.kind() == LedgerEntry.Kind.UNREAD_DELETED
+                        && entry.mirror().equals(mirror.name())
+                        && topicIds.contains(entry.topicId())));
+    }
+}

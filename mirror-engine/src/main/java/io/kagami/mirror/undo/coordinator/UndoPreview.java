@@ -1,0 +1,198 @@
+package io.kagami.mirror.undo.coordinator;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.log.core.BatchHeader;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.operation.TopicResults;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.coordinator.UndoTarget;
+import io.kagami.mirror.push.core.PushCost;
+import io.kagami.mirror.push.core.TargetConfigs;
+import io.kagami.mirror.status.RemovalCount;
+import io.kagami.mirror.undo.core.LogRewrite;
+import io.kagami.mirror.undo.core.LogRewrite.Prefix;
+import io.kagami.mirror.undo.core.Mistake;
+import io.kagami.mirror.undo.core.UndoPlan;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.command.Times;
+import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.RecordBatches;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntToLongFunction;
+import java.util.stream.IntStream;
+
+/** Says what the undo of one topic changes, with counts of the committed records. Used on the mirror's loop only. */
+record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
+    /** Beyond it, the offsets of salvage files count as records. */
+    private static final long FILE_BYTES_MAX = 64 << 20;
+
+    private static final Map<String, String> KEEP_ALL = Map.of(
+            "cleanup.policy", "delete", "retention.ms", "-1", "retention.bytes", "-1", "min.compaction.lag.ms", "0");
+
+    private record FileScan(long offset, long bytes, RemovalCount count, boolean ended) {}
+
+    private LocalTopic topic() {
+        return review.topic();
+    }
+
+    /** Fails with a {@link Halt} if a salvage file cannot be read. */
+    CompletableFuture<List<Notice>> notices(PushCost cost) {
+        List<Notice> notices = new ArrayList<>();
+        return (review.past().isPresent()
+                        ? later().thenApply(count -> counted(
+                                StatusCode.UNDO_TO_POINT.of(
+                                        Times.format(review.past().get().timeMs()), count.records()),
+                                count))
+                        : restored().thenApply(count -> counted(
+                                        StatusCode.UNDO_RESTORES.of(
+                                                review.mistake()
+                                                        .orElse(Mistake.DELETE_RECORDS)
+                                                        .phrase(),
+                                                count.records()),
+                                        count)
+                                .with("cause", review.mistake().orElse(Mistake.DELETE_RECORDS))))
+                .thenAccept(notices::add)
+                .thenCompose(counted -> new GroupRewind(context, topic(), review.offsetTargets(plan)).preview())
+                .thenAccept(groups -> notices.addAll(TopicResults.naming(StatusCode.UNDO_REWINDS, groups)))
+                .thenCompose(named -> context.target().groups(topic()))
+                .thenApply(groups -> {
+                    notices.addAll(effects(cost));
+                    notices.add(StatusCode.UNDO_APPLICATIONS
+                            .of()
+                            .with("groups", groups.isEmpty() ? null : Texts.named(groups.keySet(), Printable::of)));
+                    return notices;
+                });
+    }
+
+    private List<Notice> effects(PushCost cost) {
+        List<Notice> notices = new ArrayList<>();
+        UndoTarget.State source = review.source();
+        if (review.past().isEmpty() && review.newerOffsets() > 0) {
+            notices.add(counted(StatusCode.UNDO_APPENDS.of(review.newerOffsets()), new RemovalCount(0, false)));
+            if (source.logs().size() != topic().partitions()) {
+                notices.add(StatusCode.UNDO_MOVES_PARTITIONS.of(source.logs().size(), topic().partitions()));
+            }
+        }
+        Map<String, String> configs = new TreeMap<>(context.target().changes(topic(), source));
+        review.past().ifPresent(past -> configs.putAll(past.configChanges(topic().name())));
+        if (!configs.isEmpty()) {
+            notices.add(StatusCode.UNDO_CONFIGS.of(TargetConfigs.describe(configs)));
+        }
+        if (context.target().keepsHistory(topic(), source)) {
+            notices.add(StatusCode.UNDO_KEEPS_HISTORY.of());
+        }
+        if (source.topic().exists()) {
+            notices.add(StatusCode.UNDO_RECREATES.of());
+        }
+        notices.addAll(cost.notices(topic().partitions()).stream()
+                .filter(notice -> !notice.is(StatusCode.PUSH_BACKLOG))
+                .toList());
+        return notices;
+    }
+
+    private static Notice counted(Notice notice, RemovalCount count) {
+        return notice.with("bound", count.exact() ? null : "at most");
+    }
+
+    /** Counts the records below an offset of each partition, and those that the configs remove. */
+    private CompletableFuture<RemovalCount> below(IntToLongFunction offsets, Map<String, String> configs) {
+        Map<MirrorPartition, Long> starts = new LinkedHashMap<>();
+        context.mirror().partitionsOf(topic()).forEach(id -> starts.put(id, offsets.applyAsLong(id.partition())));
+        return context.leaders().countRemovals(starts, configs);
+    }
+
+    private CompletableFuture<RemovalCount> later() {
+        IntToLongFunction ends =
+                partition -> plan.rewrites().get(partition).rewind().endOffset();
+        long offsets = IntStream.range(0, topic().partitions())
+                .mapToLong(partition -> Math.max(0, plan.mirroredEnds().get(partition) - ends.applyAsLong(partition)))
+                .sum();
+        return below(partition -> plan.mirroredEnds().get(partition), KEEP_ALL)
+                .thenCompose(all -> !all.exact()
+                        ? completedFuture(new RemovalCount(offsets, false))
+                        : below(ends, KEEP_ALL)
+                                .thenApply(earlier -> new RemovalCount(
+                                        Math.max(0, all.records() - earlier.records()), earlier.exact())));
+    }
+
+    private CompletableFuture<RemovalCount> restored() {
+        UndoTarget.State source = review.source();
+        boolean replaced = review.mistake().filter(Mistake::replacesTopic).isPresent();
+        boolean compacted =
+                !replaced && source.configs().isCompacted() && review.mistake().equals(Optional.of(Mistake.CONFIG));
+        Map<String, String> configs = new TreeMap<>(KEEP_ALL);
+        configs.put("cleanup.policy", compacted ? "compact" : "delete");
+        List<Prefix> prefixes =
+                plan.rewrites().values().stream().map(LogRewrite::prefix).toList();
+        // Whether the source's cleaner has run is not known.
+        return below(
+                        partition -> replaced || partition >= source.logs().size()
+                                ? Long.MAX_VALUE
+                                : source.logs().get(partition).startOffset(),
+                        configs)
+                .thenApply(held -> new RemovalCount(
+                        held.records(),
+                        held.exact() && !compacted && !context.target().keepsHistory(topic(), source)))
+                .thenCombine(
+                        context.flow().each(prefixes, 1, prefix -> inFiles(prefix, FILE_BYTES_MAX / prefixes.size())),
+                        (held, saved) -> saved.stream().reduce(held, RemovalCount::plus));
+    }
+
+    private CompletableFuture<RemovalCount> inFiles(Prefix prefix, long bytesMax) {
+        List<LogRewrite.SavedFile> files = prefix.files();
+        return context.flow()
+                .each(
+                        IntStream.range(0, files.size()).boxed().toList(),
+                        1,
+                        index -> inFile(files.get(index), prefix.endOf(index), bytesMax / files.size()))
+                .thenApply(counts -> counts.stream().reduce(RemovalCount.NONE, RemovalCount::plus));
+    }
+
+    /** It reads at least the first batches. The headers do not show whether a transaction was aborted. */
+    private CompletableFuture<RemovalCount> inFile(LogRewrite.SavedFile file, long endOffset, long bytesMax) {
+        return context.flow()
+                .iterate(
+                        new FileScan(file.startOffset(), 0, RemovalCount.NONE, false),
+                        scan -> scan.ended() || scan.offset() >= endOffset || scan.bytes() > bytesMax,
+                        scan -> context.mirror()
+                                .saved()
+                                .read(file.node(), file.path(), scan.offset())
+                                .thenApply(batches -> add(scan, batches, endOffset)))
+                .handle((scan, failure) -> {
+                    if (failure != null) {
+                        throw new Halt(StatusCode.UNDO_FILE_UNAVAILABLE.of(file.node(), Texts.reason(failure)));
+                    }
+                    return scan.ended() || scan.offset() >= endOffset
+                            ? scan.count()
+                            : scan.count().plus(new RemovalCount(endOffset - scan.offset(), false));
+                });
+    }
+
+    private static FileScan add(FileScan scan, ByteBuffer batches, long endOffset) {
+        long offset = scan.offset();
+        RemovalCount count = scan.count();
+        for (BatchView batch : RecordBatches.of(batches)) {
+            long offsets = Math.min(endOffset, batch.lastOffset() + 1) - Math.max(offset, batch.baseOffset());
+            long records = batch.magic() < 2 ? offsets : BatchHeader.recordCount(batch.bytes(), 0);
+            boolean dense = records == batch.lastOffset() + 1 - batch.baseOffset();
+            if (offsets > 0 && !batch.control()) {
+                count = count.plus(new RemovalCount(
+                        Math.min(offsets, records), !batch.transactional() && (dense || offsets >= records)));
+            }
+            offset = batch.lastOffset() + 1;
+        }
+        return new FileScan(offset, scan.bytes() + batches.remaining(), count, !batches.hasRemaining());
+    }
+}

@@ -1,0 +1,200 @@
+package io.kagami.mirror.undo.coordinator;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.OperationRequest;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.operation.TopicResults;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** Looks at the mirrored topics of one undo together. It changes nothing. Used on the mirror's loop only. */
+final class UndoReview {
+    /** How long the mirror gets to save what the source has just deleted. */
+    private static final long DELETION_MS = 10_000;
+
+    private static final long POLL_MS = 500;
+
+    private final UndoContext context;
+    private final MirrorContext mirror;
+    private final OperationRequest request;
+
+    /** Null until it is found. */
+    private PastState past;
+
+    /** By topic, what it would change. */
+    private final Map<String, List<Notice>> notices = new TreeMap<>();
+
+    private final Map<String, Notice> refusals = new TreeMap<>();
+
+    UndoReview(UndoContext context, OperationRequest request) {
+        this.context = context;
+        this.mirror = context.mirror();
+        this.request = request;
+    }
+
+    Map<String, List<Notice>> notices() {
+        return notices;
+    }
+
+    Map<String, Notice> refusals() {
+        return refusals;
+    }
+
+    /** Fills {@link #notices} and {@link #refusals}. A topic that only a pattern has selected is in neither if it has nothing to undo. */
+    CompletableFuture<Void> admit(List<String> names) {
+        List<String> mirrored = new ArrayList<>();
+        names.forEach(name -> refusal(name).ifPresentOrElse(cause -> refuse(name, cause), () -> mirrored.add(name)));
+        return findPast(mirrored)
+                .thenCompose(found -> settled(mirrored))
+                .thenCompose(reviews -> context.flow()
+                        .each(
+                                reviews,
+                                UndoContext.TOPICS_AT_ONCE,
+                                review -> guard(review.topic().name(), () -> admit(review))))
+                .thenAccept(all -> {});
+    }
+
+    private void refuse(String name, Notice cause) {
+        boolean unconcerned = cause.is(StatusCode.UNDO_NOTHING) || cause.is(StatusCode.UNDO_OF_STOPPED);
+        if (!unconcerned || !request.unnamedTopics().contains(name)) {
+            refusals.put(name, cause);
+        }
+    }
+
+    private Optional<Notice> refusal(String name) {
+        LocalTopic topic = mirror.cluster()
+                .topic(name)
+                .filter(found -> mirror.name().equals(found.mirror()))
+                .orElse(null);
+        if (topic == null) {
+            return Optional.of(StatusCode.UNDO_IMPOSSIBLE.of("this mirror has no copy of it"));
+        } else if (!topic.role().isMirrored()) {
+            return Optional.of(StatusCode.UNDO_OF_STOPPED.of());
+        } else if (topic.role().isForwarded()) {
+            return Optional.of(StatusCode.TOPIC_FORWARDED.of());
+        } else if (topic.role().isPaused()) {
+            return Optional.of(StatusCode.TOPIC_PAUSED.of());
+        }
+        return Optional.ofNullable(mirror.config().exclude().excludedBy(name)).map(StatusCode.EXCLUDED_BY_RULE::of);
+    }
+
+    private <T> CompletableFuture<Optional<T>> guard(String name, Supplier<CompletableFuture<T>> step) {
+        return Stages.map(context.retry(step), Optional::ofNullable, failure -> {
+            refuse(
+                    name,
+                    failure instanceof Halt halt ? halt.notice() : StatusCode.UNDO_NOT_BEGUN.of(Texts.reason(failure)));
+            return Optional.empty();
+        });
+    }
+
+    private CompletableFuture<?> findPast(List<String> names) {
+        if (!request.selection().permits().contains(Permit.TO_POINT) || names.isEmpty()) {
+            return completedFuture(null);
+        }
+        List<String> all = mirror.cluster().topicsOf(mirror.name()).stream()
+                .filter(topic -> topic.role().isMirrored())
+                .map(LocalTopic::name)
+                .toList();
+        return context.retry(() -> context.leaders().transactionalProducers(names))
+                .thenCompose(own -> own.values().stream().allMatch(Set::isEmpty)
+                        ? completedFuture(own)
+                        : context.retry(() -> context.leaders().transactionalProducers(all)))
+                .thenCompose(producers -> Stages.accept(
+                        context.flow().on(mirror.points().find(mirror.name(), names, request.toTimeMs())),
+                        point -> {
+                            past = PastState.of(mirror, point, names.stream().anyMatch(name -> !producers
+                                    .getOrDefault(name, Set.of())
+                                    .isEmpty()));
+                            names.forEach(
+                                    name -> sharing(name, names, producers).ifPresent(cause -> refuse(name, cause)));
+                        },
+                        failure -> {
+                            names.forEach(name -> refuse(name, StatusCode.UNDO_NO_POINT.of(Texts.reason(failure))));
+                            names.clear();
+                        }));
+    }
+
+    private Optional<Notice> sharing(String name, List<String> selected, Map<String, Set<Long>> producers) {
+        List<String> others = producers.keySet().stream()
+                .filter(other -> !selected.contains(other)
+                        && !Collections.disjoint(producers.get(other), producers.getOrDefault(name, Set.of())))
+                .toList();
+        return request.selection().permits().contains(Permit.FORCE)
+                ? Optional.empty()
+                : TopicResults.naming(StatusCode.UNDO_SHARES_TRANSACTIONS, others).stream()
+                        .findAny();
+    }
+
+    /** As {@link #look}, with the deletions. An operator can be faster than the mirror, which saves deleted records only after it has reviewed them. */
+    CompletableFuture<List<TopicReview>> settled(List<String> names) {
+        long deadlineMs = mirror.executor().elapsedMs() + DELETION_MS;
+        return look(names)
+                .thenCompose(first -> context.flow()
+                        .iterate(
+                                first,
+                                reviews -> mirror.executor().elapsedMs() >= deadlineMs
+                                        || reviews.stream().noneMatch(TopicReview::awaitsDeletion),
+                                reviews -> context.flow()
+                                        .delay(POLL_MS)
+                                        .thenCompose(later -> look(reviews.stream()
+                                                .map(review -> review.topic().name())
+                                                .toList()))))
+                // The ledger is read last, because a log follows a deletion only after its entry is written.
+                .thenCompose(reviews -> context.deletions(reviews.stream()
+                                .map(review -> review.topic().topicId())
+                                .collect(Collectors.toSet()))
+                        .thenApply(deletions -> reviews.stream()
+                                .map(review -> review.with(deletions))
+                                .toList()));
+    }
+
+    /** It omits a topic that cannot be looked at, and adds its refusal. */
+    CompletableFuture<List<TopicReview>> look(List<String> names) {
+        return context.flow()
+                .each(
+                        names,
+                        UndoContext.TOPICS_AT_ONCE,
+                        name -> guard(name, () -> {
+                            LocalTopic topic = context.topic(name);
+                            refusal(name).ifPresent(cause -> {
+                                throw new Halt(cause);
+                            });
+                            return context.target().read(topic).thenCompose(source -> context.statuses(topic)
+                                    .thenApply(statuses -> new TopicReview(
+                                            context, topic, source, statuses, List.of(), Optional.ofNullable(past))));
+                        }))
+                .thenApply(found -> found.stream().flatMap(Optional::stream).toList());
+    }
+
+    private CompletableFuture<Void> admit(TopicReview review) {
+        if (past == null && review.mistake().isEmpty() && !review.hasUnfollowedDeletion()) {
+            throw new Halt(StatusCode.UNDO_NOTHING.of());
+        }
+        review.requirePossible();
+        return context.target()
+                .check(review.topic(), review.source())
+                .thenCompose(cost -> {
+                    if (past == null && review.mistake().isEmpty() && !review.lacksRetained(cost.leading())) {
+                        throw new Halt(StatusCode.UNDO_NOTHING.of());
+                    }
+                    return new UndoPreview(context, review, review.plan(request.toTimeMs())).notices(cost);
+                })
+                .thenAccept(found -> notices.put(review.topic().name(), found));
+    }
+}
