@@ -99,6 +99,13 @@ public final class LogDirectories implements LogDirectory {
                 disk, () -> open().stream().map(FileLogDirectory::root).toList(), this);
     }
 
+    /** A broker needs one instance, which remembers the positions of its reads. */
+    public SalvageInventory newSalvageInventory() {
+        return new SalvageInventory(disk, this::states, () -> open().stream()
+                .map(FileLogDirectory::root)
+                .toList());
+    }
+
     /** Logs that go from one of the directories to another. */
     public LogMoves moves() {
         return moves;

@@ -160,6 +160,14 @@ public final class RetainedSegments {
         }
     }
 
+    /** The files that name pins. */
+    static List<Path> pinFiles(Disk disk, Path root) throws IOException {
+        List<Path> files = new ArrayList<>(disk.list(root.resolve(FORMAT_8_DIRECTORY)));
+        files.addAll(disk.list(root.resolve(DIRECTORY)));
+        files.removeIf(file -> !file.toString().endsWith(".pinned"));
+        return files;
+    }
+
     private static Path temporary(Path root) {
         return root.resolve(DIRECTORY).resolve(TEMPORARY);
     }

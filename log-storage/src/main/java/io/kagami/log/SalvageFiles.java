@@ -12,6 +12,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -157,6 +158,10 @@ final class SalvageFiles {
             throw e;
         } catch (IOException e) {
             discard(temporary, e);
+            if (e instanceof NoSuchFileException && !disk.exists(file.getParent()) && disk.exists(root)) {
+                // The directory was deleted with its last file, just before this one was created.
+                return store(name, topicId, from, to, suffix, ending, source);
+            }
             throw new StorageFault(
                     "cannot keep the batches of " + name + " from offset " + from + " to " + to + " in " + file + ": "
                             + FileReason.of(e),

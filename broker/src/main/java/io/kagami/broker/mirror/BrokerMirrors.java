@@ -149,7 +149,7 @@ public final class BrokerMirrors implements AutoCloseable {
                         states.lags(),
                         states.failovers(),
                         new CoordinatorRecords(),
-                        new ClusterSavedRanges(),
+                        new ClusterSavedRanges(cluster, calls),
                         points),
                 calls::on,
                 options.engine().get(),

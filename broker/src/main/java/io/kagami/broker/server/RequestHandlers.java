@@ -31,8 +31,10 @@ import io.kagami.broker.mirror.ports.ClusterMembership;
 import io.kagami.broker.mirror.ports.ClusterMetadataPort;
 import io.kagami.broker.mirror.ports.MirrorAclsPort;
 import io.kagami.broker.mirror.ports.QuotasPort;
+import io.kagami.broker.mirror.retain.NodeSavedRanges;
 import io.kagami.broker.mirror.retain.OffloadedRanges;
 import io.kagami.broker.mirror.retain.RetainLoop;
+import io.kagami.broker.mirror.retain.SavedRangeCalls;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.mirror.undo.BucketPoints;
 import io.kagami.broker.monitoring.metrics.Scrape;
@@ -228,6 +230,9 @@ public final class RequestHandlers {
                         "offloaded ranges", new OffloadedRanges(reads.store(), cluster::image, storage.logs())));
         started.add("retained segments", new RetainLoop(shards, storage.logs().newRetainedSegments(), offloaded))
                 .start();
+        NodeSavedRanges saved = started.add(
+                "saved ranges", new NodeSavedRanges(shards, storage.logs().newSalvageInventory(), offloaded));
+        calls.serve(SavedRangeCalls.class, key -> saved);
         BrokerMirrors mirrors = started.add(
                 "mirrors",
                 BrokerMirrors.start(

@@ -21,7 +21,12 @@ public interface SavedRanges {
             int partition,
             long fromOffset,
             long toOffset,
-            long bytes) {}
+            long bytes) {
+        /** False for the bytes that recovery has truncated and that are not valid batches. They cannot be read. */
+        public boolean hasBatches() {
+            return !path.endsWith(".torn");
+        }
+    }
 
     /** @param silentNodes the brokers whose files are missing from the list, because they have not responded */
     record Inventory(List<Located> ranges, List<Integer> silentNodes) {}
@@ -34,6 +39,9 @@ public interface SavedRanges {
      */
     CompletionStage<ByteBuffer> read(int node, String path, long offset);
 
-    /** Deletes the file and its pin. It can be repeated, and refuses a path that is no salvage file. */
+    /**
+     * Deletes the file, and its pin unless another file names it. It can be repeated, and refuses a path that is no salvage file of the node with
+     * INVALID_REQUEST. A file with a pin is removed only while all brokers respond.
+     */
     CompletionStage<Void> remove(int node, String path);
 }

@@ -1,25 +1,107 @@
 package io.kagami.broker.mirror.retain;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.broker.metadata.Cluster;
+import io.kagami.broker.metadata.core.Brokers;
+import io.kagami.broker.network.rpc.NodeCalls;
+import io.kagami.log.LogName;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.SavedRanges;
+import io.kagami.protocol.platform.Tasks;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The salvage files of all nodes, as the mirror engine sees them. Thread-safe. */
 public final class ClusterSavedRanges implements SavedRanges {
-    @Override
-    public CompletionStage<Inventory> list() {
-        return CompletableFuture.completedFuture(new Inventory(List.of(), List.of()));
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterSavedRanges.class);
+    private static final long LIST_TIMEOUT_MS = 10_000;
+    private static final long FILE_TIMEOUT_MS = 120_000;
+
+    private final Cluster cluster;
+    private final NodeCalls calls;
+
+    public ClusterSavedRanges(Cluster cluster, NodeCalls calls) {
+        this.cluster = cluster;
+        this.calls = calls;
     }
 
     @Override
+    public CompletionStage<Inventory> list() {
+        return onAll(node -> on(node, LIST_TIMEOUT_MS, SavedRangeCalls::list).exceptionally(failure -> {
+                    LOG.atDebug()
+                            .addKeyValue("node", node)
+                            .addKeyValue("reason", Texts.reason(failure))
+                            .log("A node has not listed its salvage files");
+                    return new Inventory(List.of(), List.of(node));
+                }))
+                .thenApply(nodes -> new Inventory(
+                        nodes.stream().flatMap(node -> node.ranges().stream()).toList(),
+                        nodes.stream()
+                                .flatMap(node -> node.silentNodes().stream())
+                                .toList()));
+    }
+
+    /** The ledger of a recovered cluster also names nodes of the original one. */
+    @Override
     public CompletionStage<ByteBuffer> read(int node, String path, long offset) {
-        throw new UnsupportedOperationException();
+        return cluster.image().brokers().isBroker(node)
+                ? on(node, FILE_TIMEOUT_MS, files -> files.read(path, offset))
+                : CompletableFuture.failedFuture(new Refused(
+                        Errors.RESOURCE_NOT_FOUND.code(),
+                        "the salvage file " + path + " is on node " + node + ", which is not in this cluster"));
     }
 
     @Override
     public CompletionStage<Void> remove(int node, String path) {
-        throw new UnsupportedOperationException();
+        return cluster.image().brokers().isBroker(node)
+                ? on(node, FILE_TIMEOUT_MS, files -> files.remove(path))
+                : completedFuture(null);
+    }
+
+    /** Whether a file other than this node's given one names the pin. Fails unless all brokers respond. */
+    CompletableFuture<Boolean> isNamedElsewhere(String pin, LogName log, String ownPath) {
+        return onAll(node -> on(node, LIST_TIMEOUT_MS, files -> files.filesNaming(pin, log.topic(), log.partition()))
+                        .thenApply(paths ->
+                                paths.stream().anyMatch(path -> node != cluster.nodeId() || !path.equals(ownPath))))
+                .thenApply(nodes -> nodes.contains(true));
+    }
+
+    private <T> CompletableFuture<List<T>> onAll(IntFunction<CompletableFuture<T>> call) {
+        List<CompletableFuture<T>> responses = cluster.image().brokers().all().stream()
+                .map(broker -> call.apply(broker.id()))
+                .toList();
+        return CompletableFuture.allOf(responses.toArray(CompletableFuture<?>[]::new))
+                .thenApply(
+                        all -> responses.stream().map(CompletableFuture::join).toList());
+    }
+
+    private <T> CompletableFuture<T> on(int node, long timeoutMs, Function<SavedRangeCalls, CompletionStage<T>> call) {
+        Brokers brokers = cluster.image().brokers();
+        if (node != cluster.nodeId() && !brokers.supports(Feature.UNDO)) {
+            return CompletableFuture.failedFuture(new Refused(
+                    Errors.UNSUPPORTED_VERSION.code(),
+                    "the salvage files of node " + node + " are available once all nodes are upgraded"));
+        }
+        if (node != cluster.nodeId() && !brokers.isActive(node)) {
+            return CompletableFuture.failedFuture(new Refused(
+                    Errors.BROKER_NOT_AVAILABLE.code(),
+                    "node " + node + " is down, so its salvage files are not available; start it"));
+        }
+        // The copy times out also if this node's own disk hangs.
+        return Tasks.orTimeout(
+                Flow.attempt(() -> call.apply(calls.on(node, SavedRangeCalls.class, "", timeoutMs)))
+                        .copy(),
+                timeoutMs);
     }
 }

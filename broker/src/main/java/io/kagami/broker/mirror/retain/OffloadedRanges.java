@@ -162,18 +162,28 @@ public final class OffloadedRanges implements AutoCloseable {
 
     /** The buffer is empty if no batch of the span ends at or above the offset. */
     CompletableFuture<ByteBuffer> read(TailId key, Span span, long offset) {
+        return read(new PinnedRange(pinName(key, span), span.from(), span.to(), 0), offset);
+    }
+
+    /** The buffer is empty if no batch of the range ends at or above the offset. */
+    CompletableFuture<ByteBuffer> read(PinnedRange range, long offset) {
         return call(handovers, () -> {
-            PinnedLog log = new PinnedLog(store, pinName(key, span));
-            return log.first(Math.max(offset, log.startOffset()), span.to());
+            PinnedLog log = new PinnedLog(store, range.pin());
+            return log.first(Math.max(offset, log.startOffset()), range.toOffset());
         });
     }
 
-    /** A pin under another prefix stays, because this cluster may be a copy of the one that needs it. */
+    /** Releases the pin of a handover. */
     CompletableFuture<Void> release(TailId key, Span span) {
+        return release(pinName(key, span));
+    }
+
+    /** A pin under another prefix stays, because this cluster may be a copy of the one that needs it. So does a user's pin. */
+    CompletableFuture<Void> release(String name) {
         return call(handovers, () -> {
-            store.delete(points.pinsNamed(pinName(key, span)).stream()
-                    .filter(pin ->
-                            pin.point().prefix().equals(images.get().bucket().prefix()))
+            store.delete(points.pinsNamed(name).stream()
+                    .filter(pin -> Points.isKept(name)
+                            && pin.point().prefix().equals(images.get().bucket().prefix()))
                     .map(Points.Pin::path)
                     .toList());
             return null;

@@ -1,0 +1,199 @@
+package io.kagami.broker.mirror.retain;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.broker.metadata.core.Uuids;
+import io.kagami.broker.mirror.shard.ShardContext;
+import io.kagami.log.LogName;
+import io.kagami.log.SalvageInventory;
+import io.kagami.log.SavedRange;
+import io.kagami.log.disk.FileReason;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.SavedRanges.Inventory;
+import io.kagami.mirror.ports.SavedRanges.Located;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.records.PinnedRange;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
+import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Serves this node's salvage files and their pins on the thread {@code saved-ranges}, which never waits for the bucket or another node. */
+public final class NodeSavedRanges implements SavedRangeCalls, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeSavedRanges.class);
+    private static final long CLOSE_MS = 5_000;
+
+    private interface DiskCall<T> {
+        CompletionStage<T> call() throws IOException;
+    }
+
+    private final int nodeId;
+    private final ClusterSavedRanges cluster;
+    private final SalvageInventory files;
+    private final Optional<OffloadedRanges> offloaded;
+    private final ExecutorService thread = Platform.current().newPool("saved-ranges", 1);
+
+    public NodeSavedRanges(ShardContext node, SalvageInventory files, Optional<OffloadedRanges> offloaded) {
+        this.nodeId = node.cluster().nodeId();
+        this.cluster = new ClusterSavedRanges(node.cluster(), node.calls());
+        this.files = files;
+        this.offloaded = offloaded;
+    }
+
+    @Override
+    public CompletionStage<Inventory> list() {
+        return call(() -> {
+            boolean complete = files.isComplete();
+            List<Located> located = new ArrayList<>();
+            for (SavedRange range : files.list()) {
+                try {
+                    located.add(describe(range));
+                } catch (IOException e) {
+                    LOG.atDebug().addKeyValue("file", range.file()).setCause(e).log("A salvage file cannot be read");
+                    complete &= e instanceof NoSuchFileException;
+                }
+            }
+            return completedFuture(new Inventory(located, complete ? List.of() : List.of(nodeId)));
+        });
+    }
+
+    private Located describe(SavedRange range) throws IOException {
+        return new Located(
+                nodeId,
+                range.file().toString(),
+                range.log().topic(),
+                Uuids.toKafka(range.topicId()),
+                range.log().partition(),
+                range.from(),
+                range.to(),
+                files.size(range)
+                        + pinOf(range.file()).map(PinnedRange::sizeInBytes).orElse(0L));
+    }
+
+    private Optional<PinnedRange> pinOf(Path file) throws IOException {
+        return PinnedRange.parse(files.head(file, PinnedRange.HEADER_BYTES_MAX));
+    }
+
+    @Override
+    public CompletionStage<ByteBuffer> read(String path, long offset) {
+        return call(() -> {
+            SavedRange range = files.locate(path)
+                    .filter(files::exists)
+                    .orElseThrow(() -> new Refused(
+                            Errors.RESOURCE_NOT_FOUND.code(), "node " + nodeId + " has no salvage file " + path));
+            PinnedRange pinned = pinOf(range.file()).orElse(null);
+            if (pinned != null && offset < pinned.toOffset()) {
+                return bucket(range)
+                        .read(pinned, offset)
+                        .thenCompose(batches ->
+                                batches.hasRemaining() ? completedFuture(batches) : read(path, pinned.toOffset()));
+            }
+            return completedFuture(
+                    files.read(range, pinned == null ? 0 : pinned.header().remaining(), offset));
+        });
+    }
+
+    private OffloadedRanges bucket(SavedRange range) {
+        return offloaded.orElseThrow(() -> new Refused(
+                Errors.KAFKA_STORAGE_ERROR.code(),
+                "records of " + range.file() + " are in the bucket, but node " + nodeId + " has no bucket.url"));
+    }
+
+    @Override
+    public CompletionStage<Void> remove(String path) {
+        return call(() -> {
+            SavedRange range = files.locate(path)
+                    .orElseThrow(() -> new Refused(
+                            Errors.INVALID_REQUEST.code(), path + " is not a salvage file of node " + nodeId));
+            Optional<PinnedRange> pinned = files.exists(range) ? pinOf(range.file()) : Optional.empty();
+            return pinned.isPresent() ? removePinned(range, pinned.get().pin()) : delete(range);
+        });
+    }
+
+    /**
+     * The pin goes first, so that a failure leaves the file that leads to it. Two nodes that remove their files at the same time each find the
+     * other's, so they look again afterwards.
+     */
+    private CompletionStage<Void> removePinned(SavedRange range, String pin) {
+        return releaseIfUnused(range, pin)
+                .thenCompose(released -> released
+                        ? delete(range)
+                        : delete(range)
+                                .thenCompose(deleted -> releaseIfUnused(range, pin))
+                                .thenAccept(late -> {}));
+    }
+
+    private CompletionStage<Boolean> releaseIfUnused(SavedRange range, String pin) {
+        return cluster.isNamedElsewhere(pin, range.log(), range.file().toString())
+                .thenCompose(named -> named
+                        ? completedFuture(false)
+                        : bucket(range).release(pin).thenApply(released -> true));
+    }
+
+    private CompletionStage<Void> delete(SavedRange range) {
+        return call(() -> {
+            boolean existed = files.exists(range);
+            files.delete(range);
+            if (existed) {
+                LOG.atInfo().addKeyValue("file", range.file()).log("Deleted a salvage file");
+            }
+            return completedFuture(null);
+        });
+    }
+
+    @Override
+    public CompletionStage<List<String>> filesNaming(String pin, String topic, int partition) {
+        return call(() -> {
+            if (!files.isComplete()) {
+                throw new IOException("one of its log directories is offline");
+            }
+            List<String> paths = new ArrayList<>();
+            for (Path file : files.mayNamePins(new LogName(topic, partition))) {
+                try {
+                    if (pinOf(file).filter(range -> range.pin().equals(pin)).isPresent()) {
+                        paths.add(file.toString());
+                    }
+                } catch (NoSuchFileException e) {
+                    // It may have been renamed, and still name the pin.
+                    return filesNaming(pin, topic, partition);
+                }
+            }
+            return completedFuture(paths);
+        });
+    }
+
+    private <T> CompletableFuture<T> call(DiskCall<T> work) {
+        return Flow.attempt(() -> CompletableFuture.supplyAsync(
+                        () -> {
+                            try {
+                                if (thread.isShutdown()) {
+                                    throw new IOException("it is shutting down");
+                                }
+                                return work.call();
+                            } catch (IOException e) {
+                                throw new Refused(
+                                        Errors.KAFKA_STORAGE_ERROR.code(),
+                                        "node " + nodeId + " cannot access its salvage files: " + FileReason.of(e));
+                            }
+                        },
+                        thread))
+                .thenCompose(result -> result);
+    }
+
+    @Override
+    public void close() {
+        thread.shutdown();
+        Tasks.awaitTermination(thread, CLOSE_MS);
+    }
+}
