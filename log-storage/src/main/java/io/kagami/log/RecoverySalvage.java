@@ -1,7 +1,10 @@
 package io.kagami.log;
 
+import static io.kagami.log.SavedRange.BATCHES_ENDING;
+import static io.kagami.log.SavedRange.RECOVERY_SUFFIX;
+import static io.kagami.log.SavedRange.TORN_ENDING;
+
 import io.kagami.log.clean.Pace;
-import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
 import io.kagami.log.repair.Survey;
@@ -13,14 +16,11 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,9 +32,7 @@ import org.slf4j.LoggerFactory;
  */
 record RecoverySalvage(Disk disk, Path root, LogName name, UUID topicId, Consumer<Path> onSaved) {
     private static final Logger LOG = LoggerFactory.getLogger(RecoverySalvage.class);
-    private static final String TORN = ".torn";
-    private static final String REPORTED = "-recovery";
-    private static final Pattern REPORTED_RANGE = Pattern.compile("-(\\d{1,18})-(\\d+)" + REPORTED);
+
     private static final int CHUNK_BYTES = 1 << 16;
 
     private record Span(Path segment, long from, long to) {
@@ -47,30 +45,26 @@ record RecoverySalvage(Disk disk, Path root, LogName name, UUID topicId, Consume
     static List<Path> find(Disk disk, Path root) {
         List<Path> files = new ArrayList<>();
         try {
-            for (Path directory : disk.list(root.toAbsolutePath().normalize().resolve(SalvageFiles.DIRECTORY))) {
-                if (DirectoryNames.parse(directory.getFileName().toString()).isPresent()) {
-                    files.addAll(disk.list(directory));
+            SalvageInventory.forEach(disk, root, range -> {
+                if (range.reason() == SavedRange.Reason.RECOVERY) {
+                    files.add(range.file());
                 }
-            }
+            });
         } catch (IOException e) {
             LOG.atWarn().addKeyValue("directory", root).setCause(e).log("The salvage files cannot be listed");
         }
-        return files.stream()
-                .filter(file -> file.getFileName().toString().contains(REPORTED)
-                        && !file.toString().endsWith(Checkpoint.TEMPORARY))
-                .toList();
+        return files;
     }
 
     /** Gives a reported file the name of an unreported one, if it begins at or above its log's offset. Returns whether it did. */
     static boolean dismiss(Disk disk, Path file, ToLongFunction<LogName> fromOffset) {
-        Matcher range = REPORTED_RANGE.matcher(file.getFileName().toString());
-        LogName log =
-                DirectoryNames.parse(file.getParent().getFileName().toString()).orElseThrow();
-        if (!range.find() || Long.parseLong(range.group(1)) < fromOffset.applyAsLong(log)) {
+        SavedRange range = SavedRange.parse(file).orElseThrow();
+        if (range.from() < fromOffset.applyAsLong(range.log())) {
             return false;
         }
         try {
-            Path renamed = file.resolveSibling(range.replaceFirst("-$1-$2"));
+            Path renamed = file.resolveSibling(
+                    file.getFileName().toString().replace(range.to() + RECOVERY_SUFFIX, String.valueOf(range.to())));
             disk.rename(file, renamed);
             disk.forceDirectory(file.getParent());
             LOG.atWarn()
@@ -118,7 +112,7 @@ record RecoverySalvage(Disk disk, Path root, LogName name, UUID topicId, Consume
         }
         if (valid.isEmpty() && invalid.size() == 1 && isIncompleteBatch(invalid.get(0))) {
             try {
-                store(invalid, offset, end, "", TORN);
+                store(invalid, offset, end, TORN_ENDING);
             } catch (StorageFault e) {
                 // A full disk leaves such a batch, and its logs must stay readable.
                 LOG.atError().setCause(e).log("An incomplete last batch is truncated without a copy");
@@ -126,10 +120,10 @@ record RecoverySalvage(Disk disk, Path root, LogName name, UUID topicId, Consume
             return;
         }
         if (!valid.isEmpty()) {
-            onSaved.accept(store(valid, offset, end, REPORTED, SalvageFiles.ENDING));
+            onSaved.accept(store(valid, offset, end, RECOVERY_SUFFIX + BATCHES_ENDING));
         }
         if (!invalid.isEmpty()) {
-            onSaved.accept(store(invalid, offset, end, REPORTED, TORN));
+            onSaved.accept(store(invalid, offset, end, RECOVERY_SUFFIX + TORN_ENDING));
         }
     }
 
@@ -152,9 +146,9 @@ record RecoverySalvage(Disk disk, Path root, LogName name, UUID topicId, Consume
         }
     }
 
-    private Path store(List<Span> spans, long from, long to, String suffix, String ending) {
+    private Path store(List<Span> spans, long from, long to, String tail) {
         SalvageFile saved = new SalvageFiles(disk, root)
-                .store(name, topicId, from, to, suffix, ending, (temporary, digest) -> write(spans, temporary, digest))
+                .store(SavedRange.in(root, name, topicId, from, to, tail), out -> write(spans, out))
                 .orElseThrow();
         LOG.atWarn()
                 .addKeyValue("log", name)
@@ -165,21 +159,13 @@ record RecoverySalvage(Disk disk, Path root, LogName name, UUID topicId, Consume
     }
 
     /** Ignores the free-space floor, because the truncation frees as many bytes. */
-    private long write(List<Span> spans, Path target, MessageDigest digest) throws IOException {
-        long written = 0;
-        try (DiskFile out = disk.open(target)) {
-            for (Span span : spans) {
-                try (DiskFile file = disk.openReadOnly(span.segment(), false)) {
-                    for (long at = span.from(); at < span.to(); at += CHUNK_BYTES) {
-                        ByteBuffer bytes = span.read(file, at);
-                        digest.update(bytes.duplicate());
-                        out.write(bytes.duplicate(), written);
-                        written += bytes.remaining();
-                    }
+    private void write(List<Span> spans, SalvageFiles.Output out) throws IOException {
+        for (Span span : spans) {
+            try (DiskFile file = disk.openReadOnly(span.segment(), false)) {
+                for (long at = span.from(); at < span.to(); at += CHUNK_BYTES) {
+                    out.append(span.read(file, at));
                 }
             }
-            out.force();
         }
-        return written;
     }
 }

@@ -1,8 +1,6 @@
 package io.kagami.log;
 
 import io.kagami.log.LogReader.Check;
-import io.kagami.log.core.BatchHeader;
-import io.kagami.log.core.BatchWalker;
 import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
@@ -39,12 +37,9 @@ public final class RetainedSegments {
     /** A failover needs these files, so they are apart from the salvage files, which an operator may remove. */
     private static final String DIRECTORY = "handover";
 
-    private static final String FORMAT_8_DIRECTORY = SalvageFiles.DIRECTORY + "/handover";
+    private static final String FORMAT_8_DIRECTORY = SavedRange.DIRECTORY + "/handover";
     private static final String TEMPORARY = "segment" + Checkpoint.TEMPORARY;
     private static final int CHUNK_BYTES = 1 << 20;
-
-    /** Bounds the buffer that a damaged length can claim. */
-    private static final int BATCH_BYTES_MAX = 128 << 20;
 
     private static final Pattern NAME =
             Pattern.compile("(\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12})-(\\d{1,9})"
@@ -57,18 +52,13 @@ public final class RetainedSegments {
     public record Span(long from, long to) {}
 
     /** Has all batches of [from, to), and possibly earlier ones. */
-    private static final class Part {
+    private final class Part {
         private final Path root;
         private final Path file;
         private final long from;
         private final long to;
-        private final long bytes;
         private final boolean pinned;
-
-        /** The batches before {@link #readPosition} lie below this offset. The file has no index, so a read continues there. */
-        private long readOffset;
-
-        private long readPosition;
+        private final BatchFile batches;
 
         Part(Path root, String directory, TailId key, long from, long to, long bytes, boolean pinned) {
             this.root = root;
@@ -77,8 +67,8 @@ public final class RetainedSegments {
                             + bytes + (pinned ? ".pinned" : ".batches"));
             this.from = from;
             this.to = to;
-            this.bytes = bytes;
             this.pinned = pinned;
+            this.batches = new BatchFile(disk, file, 0, bytes);
         }
     }
 
@@ -330,48 +320,12 @@ public final class RetainedSegments {
         for (Optional<Part> part = covering(key, offset);
                 part.isPresent() && !part.get().pinned;
                 part = covering(key, part.get().to)) {
-            ByteBuffer batches = read(part.get(), offset);
+            ByteBuffer batches = part.get().batches.read(offset);
             if (batches.hasRemaining()) {
                 return batches;
             }
         }
         return ByteBuffer.allocate(0);
-    }
-
-    private ByteBuffer read(Part part, long offset) throws IOException {
-        if (offset < part.readOffset) {
-            part.readOffset = 0;
-            part.readPosition = 0;
-        }
-        try (DiskFile in = disk.openReadOnly(part.file, false)) {
-            while (part.readPosition < part.bytes) {
-                ByteBuffer chunk = nextChunk(part, in);
-                while (chunk.hasRemaining() && BatchHeader.lastOffset(chunk, chunk.position()) < offset) {
-                    int size = BatchHeader.sizeInBytes(chunk, chunk.position());
-                    part.readOffset = BatchHeader.lastOffset(chunk, chunk.position()) + 1;
-                    part.readPosition += size;
-                    chunk.position(chunk.position() + size);
-                }
-                if (chunk.hasRemaining()) {
-                    return chunk.slice();
-                }
-            }
-        }
-        return ByteBuffer.allocate(0);
-    }
-
-    private static ByteBuffer nextChunk(Part part, DiskFile in) throws IOException {
-        long left = part.bytes - part.readPosition;
-        ByteBuffer chunk = in.readUpTo((int) Math.min(CHUNK_BYTES, left), part.readPosition);
-        int first = chunk.remaining() < BatchHeader.LOG_OVERHEAD ? 0 : BatchHeader.sizeInBytes(chunk, 0);
-        if (first > CHUNK_BYTES && first <= Math.min(left, BATCH_BYTES_MAX)) {
-            chunk = in.readUpTo(first, part.readPosition);
-        }
-        BatchWalker.Walk walk = BatchWalker.walk(chunk, true);
-        if (walk.batches() == 0 || walk.firstOffset() < part.readOffset) {
-            throw new IOException(part.file + " is damaged at position " + part.readPosition);
-        }
-        return chunk.limit(walk.validBytes());
     }
 
     /** The end offset of the first file. */
@@ -397,20 +351,16 @@ public final class RetainedSegments {
     public List<Path> salvage(TailId key, String topic, long restoredOffset) throws IOException {
         List<Path> files = new ArrayList<>();
         for (Part part : List.copyOf(partsOf(key).values())) {
-            Path file = new SalvageFiles(disk, part.root)
-                    .fileOf(
-                            new LogName(topic, key.partition()),
-                            key.topicId(),
-                            part.pinned ? Math.max(part.from, restoredOffset) : part.from,
-                            part.to,
-                            "-handover" + key.id());
+            SavedRange range = SavedRange.in(
+                    part.root,
+                    new LogName(topic, key.partition()),
+                    key.topicId(),
+                    part.pinned ? Math.max(part.from, restoredOffset) : part.from,
+                    part.to,
+                    SavedRange.HANDOVER_SUFFIX + key.id() + SavedRange.BATCHES_ENDING);
             if (disk.exists(part.file)) {
-                disk.createDirectory(file.getParent());
-                disk.forceDirectory(part.root.resolve(SalvageFiles.DIRECTORY));
-                disk.forceDirectory(part.root);
-                disk.rename(part.file, file);
-                disk.forceDirectory(file.getParent());
-                files.add(file);
+                new SalvageFiles(disk, part.root).adopt(part.file, range);
+                files.add(range.file());
             }
             remove(key, part);
         }

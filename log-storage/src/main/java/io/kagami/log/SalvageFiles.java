@@ -8,34 +8,24 @@ import io.kagami.log.disk.DiskFile;
 import io.kagami.log.disk.DiskSpace;
 import io.kagami.log.disk.FileReason;
 import io.kagami.log.disk.SpaceFloor.Writer;
-import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.Base64;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 
 /**
- * Copies of what is about to be cut from logs of one data directory, in files of their own below {@link #DIRECTORY}. Nothing here changes a
- * log. Blocks; any thread.
+ * Writes the salvage files of one log directory. A file gets its name only when it is complete and flushed. Nothing here changes a log. Any thread
+ * may call it, and its methods block.
  */
 final class SalvageFiles {
-    /** Beside the partition directories; without a dash, so that it is none. */
-    static final String DIRECTORY = "salvage";
-
-    static final String ENDING = ".batches";
 
     private static final int CHUNK_BYTES = 1 << 20;
-    /** Of a digest, in the name of a file that stands beside another one of the same range. */
-    private static final int DIGEST_CHARS = 16;
 
     private final Disk disk;
     private final Path root;
@@ -55,30 +45,6 @@ final class SalvageFiles {
     }
 
     /**
-     * Where the batches of a range go.
-     *
-     * @param distinction empty, or what tells this file from another one of the same range
-     * @throws IllegalArgumentException when that is not below the directory of salvaged batches
-     */
-    Path fileOf(LogName name, UUID topicId, long from, long to, String distinction) {
-        return fileOf(name, topicId, from, to, distinction, ENDING);
-    }
-
-    private Path fileOf(LogName name, UUID topicId, long from, long to, String distinction, String ending) {
-        byte[] id = ByteBuffer.allocate(2 * Long.BYTES)
-                .putLong(topicId.getMostSignificantBits())
-                .putLong(topicId.getLeastSignificantBits())
-                .array();
-        String file = Base64.getUrlEncoder().withoutPadding().encodeToString(id) + "-" + from + "-" + to + distinction;
-        Path salvage = root.resolve(DIRECTORY);
-        Path directory = salvage.resolve(name.toString()).normalize();
-        if (!salvage.equals(directory.getParent())) {
-            throw new IllegalArgumentException("batches of '" + name + "' would be salvaged outside of " + salvage);
-        }
-        return directory.resolve(file + ending);
-    }
-
-    /**
      * Copies the whole batches from the one that contains {@code from} (or the first after it) up to those that start below {@code to}; empty
      * when there are none. The same range with the same bytes is the same file; with other bytes it is another one, and both stay.
      * The markers of the copied transactions are included, also those from {@code to} on.
@@ -88,71 +54,94 @@ final class SalvageFiles {
      * @throws NotLocalException when a part of the range is evicted, and cannot be read now
      */
     Optional<SalvageFile> copy(PartitionLog log, long from, long to) {
-        return store(
-                log, from, to, "", (temporary, digest) -> write(log, from, to, Optional.empty(), temporary, digest));
+        return store(rangeOf(log, from, to, ""), out -> write(log, from, to, new HashSet<>(), out));
     }
 
     /** As {@link #copy}, of the batches after the prefix. The size includes the prefix. */
     Optional<SalvageFile> copyAfter(PinnedPrefix prefix, PartitionLog log, long from, long to) {
-        return store(log, from, to, "", (temporary, digest) -> {
-            EvictedRange pinned = prefix.batches().range();
-            long bytes = write(log, pinned.endOffset(), to, Optional.of(prefix), temporary, digest);
-            prefix.pin().run();
-            return bytes + pinned.sizeInBytes();
-        });
+        EvictedRange pinned = prefix.batches().range();
+        return store(rangeOf(log, from, to, ""), out -> {
+                    append(out, prefix.header());
+                    write(log, pinned.endOffset(), to, new HashSet<>(prefix.openProducers()), out);
+                    out.finish();
+                    prefix.pin().run();
+                })
+                .map(file -> new SalvageFile(file.path(), file.sha256(), file.bytes() + pinned.sizeInBytes()));
     }
 
     /** As {@link #copy}, of bytes that are not in the log. */
     SalvageFile keep(PartitionLog log, long from, long to, String suffix, ByteBuffer bytes) {
-        return store(log, from, to, suffix, (temporary, digest) -> {
-                    digest.update(bytes.duplicate());
-                    try (DiskFile out = disk.open(temporary)) {
-                        requireSpace(bytes.remaining());
-                        out.write(bytes.duplicate(), 0);
-                        out.force();
-                    }
+        return store(rangeOf(log, from, to, suffix), out -> {
+                    append(out, bytes);
                     // The caller may delete the only other copy.
-                    MessageDigest expected = sha256();
-                    expected.update(bytes.duplicate());
-                    if (!HexFormat.of().formatHex(expected.digest()).equals(digestOf(temporary))) {
+                    if (!out.finish().equals(digestOf(out.file.path()))) {
                         throw new IOException("the file differs from what was written to it");
                     }
-                    return bytes.remaining();
                 })
                 .orElseThrow(() -> new IllegalArgumentException("no bytes to keep"));
     }
 
-    /** Fills a new file, forces it, and says how many bytes it has; the digest is that of what it has written. */
+    /** Fills a new file. */
     interface Source {
-        long write(Path temporary, MessageDigest digest) throws IOException;
+        void write(Output out) throws IOException;
     }
 
-    private Optional<SalvageFile> store(PartitionLog log, long from, long to, String suffix, Source source) {
-        return store(log.name(), log.topicId(), from, to, suffix, ENDING, source);
+    /** A file that has no name yet. */
+    static final class Output {
+        private final DiskFile file;
+        private final MessageDigest digest = sha256();
+        private long bytes;
+        private String sha256;
+
+        private Output(DiskFile file) {
+            this.file = file;
+        }
+
+        /** Ignores the free-space floor. */
+        void append(ByteBuffer content) throws IOException {
+            digest.update(content.duplicate());
+            file.write(content.duplicate(), bytes);
+            bytes += content.remaining();
+        }
+
+        /** Flushes the file, and returns the digest of what was appended. */
+        private String finish() throws IOException {
+            if (sha256 == null) {
+                file.force();
+                sha256 = HexFormat.of().formatHex(digest.digest());
+            }
+            return sha256;
+        }
     }
 
-    Optional<SalvageFile> store(
-            LogName name, UUID topicId, long from, long to, String suffix, String ending, Source source) {
-        Path file = fileOf(name, topicId, from, to, suffix, ending);
+    private SavedRange rangeOf(PartitionLog log, long from, long to, String suffix) {
+        return SavedRange.in(root, log.name(), log.topicId(), from, to, suffix + SavedRange.BATCHES_ENDING);
+    }
+
+    /** Empty if the source has no bytes. */
+    Optional<SalvageFile> store(SavedRange range, Source source) {
+        Path file = range.file();
         Path temporary = file.resolveSibling(file.getFileName() + (waits ? ".remote" : "") + Checkpoint.TEMPORARY);
         try {
             disk.createDirectory(file.getParent());
             disk.delete(temporary);
-            MessageDigest digest = sha256();
-            long bytes = source.write(temporary, digest);
-            if (bytes == 0) {
+            Output out;
+            try (DiskFile open = disk.open(temporary)) {
+                out = new Output(open);
+                source.write(out);
+                out.finish();
+            }
+            if (out.bytes == 0) {
                 disk.delete(temporary);
                 return Optional.empty();
             }
-            String sha256 = HexFormat.of().formatHex(digest.digest());
-            if (disk.exists(file) && !sha256.equals(digestOf(file))) {
-                file = fileOf(name, topicId, from, to, suffix + "-" + sha256.substring(0, DIGEST_CHARS), ending);
+            if (disk.exists(file) && !out.sha256.equals(digestOf(file))) {
+                file = range.fileWith(out.sha256);
             }
             disk.rename(temporary, file);
             disk.forceDirectory(file.getParent());
-            disk.forceDirectory(root.resolve(DIRECTORY));
-            disk.forceDirectory(root);
-            return Optional.of(new SalvageFile(file, sha256, bytes));
+            forceParents();
+            return Optional.of(new SalvageFile(file, out.sha256, out.bytes));
         } catch (RuntimeException e) {
             discard(temporary, e);
             throw e;
@@ -160,20 +149,26 @@ final class SalvageFiles {
             discard(temporary, e);
             if (e instanceof NoSuchFileException && !disk.exists(file.getParent()) && disk.exists(root)) {
                 // The directory was deleted with its last file, just before this one was created.
-                return store(name, topicId, from, to, suffix, ending, source);
+                return store(range, source);
             }
             throw new StorageFault(
-                    "cannot keep the batches of " + name + " from offset " + from + " to " + to + " in " + file + ": "
-                            + FileReason.of(e),
+                    "cannot keep the batches of " + range.log() + " from offset " + range.from() + " to " + range.to()
+                            + " in " + file + ": " + FileReason.of(e),
                     e);
         }
     }
 
-    private void requireSpace(int bytes) throws IOException {
-        if (!space.admits(Writer.REWRITE, bytes)) {
-            throw new IOException(
-                    "No space left for the copy; free space on this disk, or set the mirror config salvage=false");
-        }
+    /** Makes a complete file of this log directory a salvage file. Its new directory is durable before it leaves the old one. */
+    void adopt(Path file, SavedRange range) throws IOException {
+        disk.createDirectory(range.file().getParent());
+        forceParents();
+        disk.rename(file, range.file());
+        disk.forceDirectory(range.file().getParent());
+    }
+
+    private void forceParents() throws IOException {
+        disk.forceDirectory(SavedRange.directoryIn(root));
+        disk.forceDirectory(root);
     }
 
     /** An incomplete copy would keep the disk full. */
@@ -185,31 +180,21 @@ final class SalvageFiles {
         }
     }
 
-    private long write(
-            PartitionLog log, long from, long to, Optional<PinnedPrefix> prefix, Path temporary, MessageDigest digest)
-            throws IOException {
+    /** @param open the producers whose transactions have begun in the file */
+    private void write(PartitionLog log, long from, long to, Set<Long> open, Output out) throws IOException {
         LogReader reader = new LogReader(log::view, Check.COLD, CHUNK_BYTES);
-        Set<Long> open = new HashSet<>();
-        try (DiskFile out = disk.open(temporary)) {
-            if (prefix.isPresent()) {
-                append(out, prefix.get().header().duplicate(), digest);
-                open.addAll(prefix.get().openProducers());
-            }
-            long next = from;
-            if (next < log.view().endOffset()) {
-                next = scan(reader, next, to, batches -> {
-                    append(out, select(batches, false, open), digest);
-                    return true;
-                });
-            }
-            if (!open.isEmpty() && next < log.view().endOffset()) {
-                scan(reader, next, Long.MAX_VALUE, batches -> {
-                    append(out, select(batches, true, open), digest);
-                    return !open.isEmpty();
-                });
-            }
-            out.force();
-            return out.size();
+        long next = from;
+        if (next < log.view().endOffset()) {
+            next = scan(reader, next, to, batches -> {
+                append(out, select(batches, false, open));
+                return true;
+            });
+        }
+        if (!open.isEmpty() && next < log.view().endOffset()) {
+            scan(reader, next, Long.MAX_VALUE, batches -> {
+                append(out, select(batches, true, open));
+                return !open.isEmpty();
+            });
         }
     }
 
@@ -217,10 +202,12 @@ final class SalvageFiles {
         return waits ? reader.scanWaiting(from, to, visitor) : reader.scan(from, to, visitor);
     }
 
-    private void append(DiskFile out, ByteBuffer batches, MessageDigest digest) throws IOException {
-        digest.update(batches.duplicate());
-        requireSpace(batches.remaining());
-        out.write(batches, out.size());
+    private void append(Output out, ByteBuffer batches) throws IOException {
+        if (!space.admits(Writer.REWRITE, batches.remaining())) {
+            throw new IOException(
+                    "No space left for the copy; free space on this disk, or set the mirror config salvage=false");
+        }
+        out.append(batches);
     }
 
     /** Returns the batches that belong in the file, and updates the producers whose transactions are open in it. */
@@ -238,25 +225,12 @@ final class SalvageFiles {
         return markersOnly ? markers.flip() : batches;
     }
 
-    private static void fill(FileChannel channel, long position, ByteBuffer into) throws IOException {
-        long at = position;
-        while (into.hasRemaining()) {
-            int got = channel.read(into, at);
-            if (got < 0) {
-                throw new EOFException("the file ends at byte " + at + ", before its last batch does");
-            }
-            at += got;
-        }
-    }
-
     private String digestOf(Path file) throws IOException {
         MessageDigest digest = sha256();
         try (DiskFile in = disk.open(file)) {
             long size = in.size();
             for (long at = 0; at < size; at += CHUNK_BYTES) {
-                ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, size - at));
-                fill(in.channel(), at, chunk);
-                digest.update(chunk.flip());
+                digest.update(in.readUpTo((int) Math.min(CHUNK_BYTES, size - at), at));
             }
         }
         return HexFormat.of().formatHex(digest.digest());

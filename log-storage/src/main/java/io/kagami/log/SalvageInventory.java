@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Lists, reads and deletes the salvage files of a node. One thread uses this class, and its methods block. */
@@ -41,23 +42,17 @@ public final class SalvageInventory {
     public List<SavedRange> list() throws IOException {
         List<SavedRange> ranges = new ArrayList<>();
         for (Path root : online.get()) {
-            ranges.addAll(list(disk, root));
+            forEach(disk, root, ranges::add);
         }
         return ranges;
     }
 
-    static List<SavedRange> list(Disk disk, Path root) throws IOException {
-        List<SavedRange> ranges = new ArrayList<>();
-        for (Path directory : disk.list(salvageOf(root))) {
+    static void forEach(Disk disk, Path root, Consumer<SavedRange> consumer) throws IOException {
+        for (Path directory : disk.list(SavedRange.directoryIn(root))) {
             if (DirectoryNames.parse(directory.getFileName().toString()).isPresent()) {
-                disk.list(directory).forEach(file -> SavedRange.parse(file).ifPresent(ranges::add));
+                disk.list(directory).forEach(file -> SavedRange.parse(file).ifPresent(consumer));
             }
         }
-        return ranges;
-    }
-
-    private static Path salvageOf(Path root) {
-        return root.toAbsolutePath().normalize().resolve(SalvageFiles.DIRECTORY);
     }
 
     /**
@@ -67,7 +62,7 @@ public final class SalvageInventory {
      */
     public Optional<SavedRange> locate(String path) throws IOException {
         for (LogDirectory.State directory : directories.get()) {
-            Path salvage = salvageOf(directory.path());
+            Path salvage = SavedRange.directoryIn(directory.path());
             Optional<SavedRange> range = Optional.of(path)
                     .filter(text -> text.indexOf('\0') < 0)
                     .flatMap(text -> SavedRange.parse(salvage.getFileSystem().getPath(text)))
@@ -88,7 +83,7 @@ public final class SalvageInventory {
         for (Path root : online.get()) {
             // A handover's file is moved to the salvage directory, so that one is listed last.
             files.addAll(RetainedSegments.pinFiles(disk, root));
-            files.addAll(disk.list(salvageOf(root).resolve(log.toString())));
+            files.addAll(disk.list(SavedRange.directoryIn(root).resolve(log.toString())));
         }
         return files;
     }
@@ -138,7 +133,7 @@ public final class SalvageInventory {
         disk.delete(range.file());
         disk.forceDirectory(directory);
         List<Path> rest = disk.list(directory);
-        if (rest.stream().anyMatch(file -> file.toString().endsWith(SalvageFiles.ENDING))) {
+        if (rest.stream().anyMatch(file -> file.toString().endsWith(SavedRange.BATCHES_ENDING))) {
             return;
         }
         for (Path file : rest) {

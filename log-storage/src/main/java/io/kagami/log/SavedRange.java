@@ -16,20 +16,49 @@ import java.util.regex.Pattern;
  */
 public record SavedRange(LogName log, UUID topicId, long from, long to, Reason reason, Path file) {
     public enum Reason {
-        /** The records were truncated, deleted or refused, or only the other cluster has them. */
+        /** The records were truncated, deleted or refused, or only the other cluster had them. */
         SALVAGE,
         /** Other salvage files have the same records. */
         DUPLICATE,
         /** A failover did not restore these records of a handover. */
         HANDOVER,
-        /** Recovery has truncated these batches from a damaged log, so that batches can be missing between them. */
-        RECOVERY,
-        /** Recovery has truncated these bytes, which are not valid batches. */
-        TORN
+        /** Recovery has truncated these bytes from a damaged log, so batches can be missing between them. A check reports the file. */
+        RECOVERY
     }
 
-    private static final Pattern NAME = Pattern.compile("([\\w-]{22})-(\\d{1,18})-(\\d{1,19})"
-            + "(-tailbackup|-recovery|-handover\\d+)?(?:-\\p{XDigit}{16})?\\.(batches|torn)");
+    /** Beside the partition directories. It has no dash, so that it is not taken for one. */
+    static final String DIRECTORY = "salvage";
+
+    static final String BATCHES_ENDING = ".batches";
+    static final String TORN_ENDING = ".torn";
+    static final String RECOVERY_SUFFIX = "-recovery";
+    static final String HANDOVER_SUFFIX = "-handover";
+
+    private static final Pattern NAME = Pattern.compile("([\\w-]{22})-(\\d{1,19})-(\\d{1,19})"
+            + "((?:-tailbackup|-recovery|-handover\\d+)?(?:-\\p{XDigit}{16})?\\.(?:batches|torn))");
+
+    static Path directoryIn(Path root) {
+        return root.toAbsolutePath().normalize().resolve(DIRECTORY);
+    }
+
+    /**
+     * @param tail a suffix for the reason, if it has one, and the ending
+     * @throws IllegalArgumentException if the file would be outside the salvage directory
+     */
+    static SavedRange in(Path root, LogName log, UUID topicId, long from, long to, String tail) {
+        byte[] id = ByteBuffer.allocate(2 * Long.BYTES)
+                .putLong(topicId.getMostSignificantBits())
+                .putLong(topicId.getLeastSignificantBits())
+                .array();
+        Path salvage = directoryIn(root);
+        Path directory = salvage.resolve(log.toString()).normalize();
+        if (!salvage.equals(directory.getParent())) {
+            throw new IllegalArgumentException("batches of '" + log + "' would be salvaged outside of " + salvage);
+        }
+        Path file = directory.resolve(
+                Base64.getUrlEncoder().withoutPadding().encodeToString(id) + "-" + from + "-" + to + tail);
+        return new SavedRange(log, topicId, from, to, reasonOf(tail), file);
+    }
 
     /** Empty for any other file, such as an incomplete copy or a journal. */
     public static Optional<SavedRange> parse(Path file) {
@@ -42,18 +71,31 @@ public record SavedRange(LogName log, UUID topicId, long from, long to, Reason r
                 .map(log -> new SavedRange(
                         log,
                         new UUID(id.getLong(), id.getLong()),
-                        Long.parseLong(name.group(2)),
+                        Long.parseUnsignedLong(name.group(2)),
                         Long.parseUnsignedLong(name.group(3)),
-                        name.group(5).equals("torn") ? Reason.TORN : reasonOf(name.group(4)),
+                        reasonOf(name.group(4)),
                         file));
     }
 
-    private static Reason reasonOf(String suffix) {
-        return switch (suffix == null ? "" : suffix) {
-            case "" -> Reason.SALVAGE;
-            case "-tailbackup" -> Reason.DUPLICATE;
-            case "-recovery" -> Reason.RECOVERY;
-            default -> Reason.HANDOVER;
-        };
+    private static Reason reasonOf(String tail) {
+        if (tail.startsWith(RECOVERY_SUFFIX)) {
+            return Reason.RECOVERY;
+        }
+        if (tail.startsWith(HANDOVER_SUFFIX)) {
+            return Reason.HANDOVER;
+        }
+        return tail.startsWith("-tailbackup") ? Reason.DUPLICATE : Reason.SALVAGE;
+    }
+
+    /** False for bytes that recovery has truncated, and that are not valid batches. */
+    public boolean hasBatches() {
+        return file.toString().endsWith(BATCHES_ENDING);
+    }
+
+    /** The name for other bytes of the same range. */
+    Path fileWith(String digest) {
+        String name = file.getFileName().toString();
+        int dot = name.lastIndexOf('.');
+        return file.resolveSibling(name.substring(0, dot) + "-" + digest.substring(0, 16) + name.substring(dot));
     }
 }

@@ -238,8 +238,8 @@ class SalvageTest {
     @ParameterizedTest
     @ValueSource(strings = {"../x", "a/b", "/etc/x", "a/../../x"})
     void noNameLeadsOutOfTheDirectory(String topic) {
-        SalvageFiles files = new SalvageFiles(new FileDisk(), root);
-        assertThatThrownBy(() -> files.fileOf(new LogName(topic, 0), new UUID(1, 2), 0, 1, ""))
+
+        assertThatThrownBy(() -> SavedRange.in(root, new LogName(topic, 0), new UUID(1, 2), 0, 1, ".batches"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("outside");
     }
