@@ -6,9 +6,12 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -45,31 +48,76 @@ final class MutantCompiler {
     static Map<String, byte[]> compile(List<Edit> edits) {
         Map<String, String> sources = edited(edits);
         Map<String, byte[]> classes = new TreeMap<>();
-        StringBuilder errors = new StringBuilder();
-        String classPath = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
         boolean compiled = COMPILER.getTask(
                         null,
                         new Output(classes),
-                        errors::append,
-                        List.of(
-                                "-source",
-                                "17",
-                                "-target",
-                                "17",
-                                "-proc:none",
-                                "-nowarn",
-                                "-Xlint:none",
-                                "-classpath",
-                                classPath),
+                        diagnostic -> {},
+                        options(),
                         null,
                         sources.entrySet().stream()
                                 .map(source -> new Source(source.getKey(), source.getValue()))
                                 .toList())
                 .call();
-        if (!compiled) {
-            throw new AssertionError("The mutant does not compile: " + errors);
+        try {
+            return compiled ? classes : compileInNewProcess(sources);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException(e);
         }
-        return classes;
+    }
+
+    private static List<String> options() {
+        String classPath = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
+        return List.of(
+                "-source", "17", "-target", "17", "-proc:none", "-nowarn", "-Xlint:none", "-classpath", classPath);
+    }
+
+    /** All identity hashes are equal in the simulation's JVM. The type inference of javac 17 then rejects some valid code, so a slower run decides. */
+    private static Map<String, byte[]> compileInNewProcess(Map<String, String> sources)
+            throws IOException, InterruptedException {
+        Path directory = Files.createTempDirectory("mutant");
+        try {
+            Path output = Files.createDirectory(directory.resolve("classes"));
+            List<String> command = new ArrayList<>(List.of(
+                    Path.of(System.getProperty("java.home"), "bin", "javac").toString(),
+                    "-encoding",
+                    "UTF-8",
+                    "-d",
+                    output.toString()));
+            command.addAll(options());
+            for (Map.Entry<String, String> source : sources.entrySet()) {
+                Path file = directory.resolve(source.getKey() + ".java");
+                Files.createDirectories(file.getParent());
+                command.add(Files.writeString(file, source.getValue()).toString());
+            }
+            Process javac =
+                    new ProcessBuilder(command).redirectErrorStream(true).start();
+            String errors = new String(javac.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            if (javac.waitFor() != 0) {
+                throw new AssertionError("The mutant does not compile: " + errors);
+            }
+            Map<String, byte[]> classes = new TreeMap<>();
+            for (Path file : walk(output)) {
+                String name = output.relativize(file).toString();
+                if (name.endsWith(".class")) {
+                    classes.put(name.replaceFirst("\\.class$", "").replace('/', '.'), Files.readAllBytes(file));
+                }
+            }
+            return classes;
+        } finally {
+            for (Path file : walk(directory)) {
+                Files.delete(file);
+            }
+        }
+    }
+
+    /** A directory follows its files. */
+    private static List<Path> walk(Path directory) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
+            return files.sorted(Comparator.reverseOrder()).toList();
+        }
     }
 
     private static String apply(Edit edit, String source) {
