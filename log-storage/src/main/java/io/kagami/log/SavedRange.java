@@ -87,11 +87,6 @@ public record SavedRange(LogName log, UUID topicId, long from, long to, Reason r
         return tail.startsWith("-tailbackup") ? Reason.DUPLICATE : Reason.SALVAGE;
     }
 
-    /** False for bytes that recovery has truncated, and that are not valid batches. */
-    public boolean hasBatches() {
-        return file.toString().endsWith(BATCHES_ENDING);
-    }
-
     /** The name for other bytes of the same range. */
     Path fileWith(String digest) {
         String name = file.getFileName().toString();

@@ -68,16 +68,16 @@ class SalvageInventoryTest {
 
     @ParameterizedTest
     @CsvSource({
-        ".batches, SALVAGE, true",
-        "-0123456789abcdef.batches, SALVAGE, true",
-        "-tailbackup.batches, DUPLICATE, true",
-        "-tailbackup-0123456789abcdef.batches, DUPLICATE, true",
-        "-handover77.batches, HANDOVER, true",
-        "-recovery.batches, RECOVERY, true",
-        "-recovery-0123456789abcdef.torn, RECOVERY, false",
-        ".torn, SALVAGE, false"
+        ".batches, SALVAGE",
+        "-0123456789abcdef.batches, SALVAGE",
+        "-tailbackup.batches, DUPLICATE",
+        "-tailbackup-0123456789abcdef.batches, DUPLICATE",
+        "-handover77.batches, HANDOVER",
+        "-recovery.batches, RECOVERY",
+        "-recovery-0123456789abcdef.torn, RECOVERY",
+        ".torn, SALVAGE"
     })
-    void everyStoredNameIsListedAndWrittenAlike(String tail, Reason reason, boolean hasBatches) throws IOException {
+    void everyStoredNameIsListedAndWrittenAlike(String tail, Reason reason) throws IOException {
         Path file = create("two/salvage/a-1-2/ID-10-16" + tail);
         SavedRange range = new SavedRange(LOG, TOPIC_ID, 10, 16, reason, file);
 
@@ -85,7 +85,6 @@ class SalvageInventoryTest {
         assertThat(inventory().locate(file.toString())).contains(range);
         assertThat(SavedRange.in(dir.resolve("two"), LOG, TOPIC_ID, 10, 16, tail))
                 .isEqualTo(range);
-        assertThat(range.hasBatches()).isEqualTo(hasBatches);
     }
 
     @ParameterizedTest

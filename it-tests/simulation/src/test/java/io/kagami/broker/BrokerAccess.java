@@ -4,6 +4,8 @@ import io.kagami.broker.metadata.RaftCluster;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.ReplicationChange.IsrChange;
+import io.kagami.broker.mirror.BrokerMirrors;
+import io.kagami.broker.mirror.retain.ClusterSavedRanges;
 import io.kagami.broker.network.check.NodeFinding;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionTable;
@@ -14,6 +16,7 @@ import io.kagami.log.LogOptions;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.disk.Disk;
 import io.kagami.mirror.copy.fetch.FlightBudget;
+import io.kagami.mirror.ports.SavedRanges;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.protocol.status.Notice;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -51,6 +54,10 @@ public final class BrokerAccess {
 
     public static SyncedOffsets syncedOffsets(Broker broker) {
         return (SyncedOffsets) field(field(broker, "runningMirrors"), "states");
+    }
+
+    public static SavedRanges savedRanges(Broker broker) {
+        return new ClusterSavedRanges(broker.cluster(), ((BrokerMirrors) field(broker, "runningMirrors")).calls());
     }
 
     /** What a check and the health route report of the node's share groups. */

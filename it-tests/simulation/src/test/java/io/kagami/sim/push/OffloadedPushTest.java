@@ -4,12 +4,16 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.BrokerAccess;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.ports.SavedRanges;
+import io.kagami.mirror.ports.SavedRanges.Located;
 import io.kagami.mirror.push.core.Push;
 import io.kagami.protocol.records.SalvageName;
 import io.kagami.sim.Seeds;
 import io.kagami.sim.bucket.SimBucket;
 import io.kagami.sim.runtime.Threshold;
+import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
 import java.util.Map;
 import java.util.TreeMap;
@@ -125,6 +129,21 @@ class OffloadedPushTest {
                     .contains(copiedBack)
                     .allMatch(offset -> offset >= copiedBack);
             assertThat(isPinned()).isTrue();
+
+            Node node = world.simulated.nodes().get(0);
+            SavedRanges saved = BrokerAccess.savedRanges(node.broker());
+            node.process().call(() -> {
+                for (Located file : saved.list().toCompletableFuture().join().ranges()) {
+                    assertThat(saved.read(file.node(), file.path(), file.fromOffset())
+                                    .toCompletableFuture()
+                                    .join()
+                                    .hasRemaining())
+                            .isTrue();
+                    saved.remove(file.node(), file.path()).toCompletableFuture().join();
+                }
+                return null;
+            });
+            assertThat(isPinned()).isFalse();
         });
     }
 }
