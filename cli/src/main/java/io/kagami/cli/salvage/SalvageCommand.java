@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "salvage",
         mixinStandardHelpOptions = true,
-        description = "List, read and restore backups of truncated records.",
+        description = "List, read and produce the records that are saved in salvage files.",
         footer = {
             "  kagami salvage list --dir data",
             "  kagami salvage produce data/salvage/orders-0/FILE --topic recovered --yes"
@@ -46,7 +46,7 @@ public final class SalvageCommand {
     @Command(
             name = "list",
             mixinStandardHelpOptions = true,
-            description = "List backups of truncated records. Exits 1 if one is corrupt.",
+            description = "List salvage files. Exits 1 if one is corrupt.",
             footer = {"  kagami salvage list --dir data"})
     int list(
             @Option(
@@ -62,7 +62,7 @@ public final class SalvageCommand {
             screen.out()
                     .println(Json.write(summaries.stream().map(Summary::json).toList()));
         } else if (summaries.isEmpty()) {
-            screen.err().println("No backups of truncated records in " + salvage + ".");
+            screen.err().println("No salvage files in " + salvage + ".");
         } else {
             Table table = new Table("TOPIC", "PARTITION", "FIRST", "LAST", "BATCHES", "BYTES", "WHOLE", "FILE");
             summaries.forEach(summary -> summary.addTo(table));
@@ -167,10 +167,10 @@ public final class SalvageCommand {
     @Command(
             name = "read",
             mixinStandardHelpOptions = true,
-            description = "Print the records of a backup file, except control records.",
+            description = "Print the records of a salvage file, except control records.",
             footer = {"  kagami salvage read data/salvage/orders-0/FILE --json"})
     int read(
-            @Parameters(paramLabel = "FILE", description = "A backup file shown by 'kagami salvage list'.") Path file,
+            @Parameters(paramLabel = "FILE", description = "A file shown by 'kagami salvage list'.") Path file,
             @Option(names = "--base64", description = "Print keys, values and header values in base64.") boolean base64,
             @Option(names = SalvageReader.OPTION, paramLabel = "FILE", description = SalvageReader.OPTION_HELP)
                     Path serverFile,

@@ -48,7 +48,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         customSynopsis = "kagami salvage produce FILE... --topic=NAME [OPTIONS]",
         description = {
-            "Produce the records of backup files to a topic on any Kafka cluster.",
+            "Produce the records of salvage files to a topic on any Kafka cluster.",
             "Keys, values, headers and timestamps are preserved. Control records and "
                     + "records of aborted or open transactions are skipped, as are those that the topic has at their original offsets, or from an earlier run."
         },
@@ -80,7 +80,7 @@ public final class SalvageProduceCommand implements Callable<Integer> {
     private static final int BAR_WIDTH = 30;
     private static final Pattern LOG_NAME = Pattern.compile("(?:(.*)-)?(\\d{1,9})");
 
-    @Parameters(paramLabel = "FILE", arity = "1..*", description = "Backup files, produced in the given order.")
+    @Parameters(paramLabel = "FILE", arity = "1..*", description = "Salvage files, produced in the given order.")
     private List<Path> files;
 
     @Option(names = "--topic", required = true, paramLabel = "NAME", description = "An existing topic to produce to.")
@@ -96,7 +96,7 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             names = "--from-offset",
             paramLabel = "OFFSET",
             defaultValue = "0",
-            description = "Resume at this offset of the backup. Requires a single FILE.")
+            description = "Resume at this offset of the file. Requires a single FILE.")
     private long fromOffset;
 
     @Option(
@@ -497,7 +497,7 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             long next = batch.get(e.index()).offset();
             String culprit = e.culprit() < 0
                     ? ""
-                    : " The broker rejected the record at backup offset "
+                    : " The broker rejected the record at salvaged offset "
                             + batch.get(e.culprit()).offset() + ".";
             return new Refused(
                     e.getMessage() + "." + culprit + " " + Numbers.of(written, "record") + " of "

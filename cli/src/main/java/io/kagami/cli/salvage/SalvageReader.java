@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 record SalvageReader(Path serverFile, Screen screen) {
     static final String OPTION = "--server-config";
     static final String OPTION_HELP =
-            "Properties file with the bucket.* keys, for a backup whose records are pinned in the bucket.";
+            "Properties file with the bucket.* keys, for a file whose records are pinned in the bucket.";
 
     /** See {@link SalvagedBatches#read}. */
     void read(Path file, Consumer<BatchView> consumer) {

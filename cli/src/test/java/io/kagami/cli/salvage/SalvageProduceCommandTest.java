@@ -218,7 +218,7 @@ class SalvageProduceCommandTest {
         partitions.recordsMax = 0;
         assertThat(produce("--yes", "--partition", "0")).isEqualTo(1);
         assertThat(shell.err())
-                .contains("MESSAGE_TOO_LARGE", "the record at backup offset 10", "resume with --from-offset 10");
+                .contains("MESSAGE_TOO_LARGE", "the record at salvaged offset 10", "resume with --from-offset 10");
     }
 
     @Test
@@ -237,7 +237,7 @@ class SalvageProduceCommandTest {
         assertThat(shell.err())
                 .contains(
                         "t-1 rejected the batch: One or more records have been rejected (INVALID_RECORD): it has no key.")
-                .contains("the record at backup offset 19. 3 records of " + file)
+                .contains("the record at salvaged offset 19. 3 records of " + file)
                 .contains("resume with --from-offset 18.")
                 .doesNotContain("may have been");
     }
