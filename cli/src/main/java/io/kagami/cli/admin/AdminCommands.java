@@ -26,6 +26,7 @@ public final class AdminCommands {
                         new TopicsCommand.Describe(screen, clusters),
                         new TopicChangeCommand.Create(screen, clusters),
                         new TopicChangeCommand.Alter(screen, clusters),
+                        new DeleteTopicsCommand(screen, clusters),
                         new ElectCommand(screen, clusters)),
                 tree(
                         arguments,

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
 
 /** {@code kagami topics create} and {@code alter}: adds a topic or partitions. */
 abstract class TopicChangeCommand extends AdminCommand {
-    private static final Duration CHANGE_TIME = Duration.ofSeconds(30);
+    static final Duration CHANGE_TIME = Duration.ofSeconds(30);
 
     @Command(
             name = "create",
@@ -97,7 +97,7 @@ abstract class TopicChangeCommand extends AdminCommand {
     }
 
     /** A cluster with ZooKeeper does not forward these requests. */
-    private static <R> R onController(Wire wire, Call<R> call) {
+    static <R> R onController(Wire wire, Call<R> call) {
         ClusterMetadata metadata = wire.metadata(List.of());
         return metadata.node(metadata.controllerId()).isPresent()
                 ? wire.call(metadata.controllerId(), call)

@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
 abstract class TopicsCommand extends AdminCommand {
     @Command(
             name = "topics",
-            description = "List, describe or create topics, and elect leaders. Works with any Kafka cluster.",
+            description = "List, create or delete topics, and elect leaders. Works with any Kafka cluster.",
             customSynopsis = "kagami topics [COMMAND | ACTION] [OPTIONS]",
             footer = {"  kagami topics list --bootstrap-server kafka1:9092", "  kagami topics describe --topic orders"})
     static final class Flags extends TopicsCommand {
@@ -149,20 +149,23 @@ abstract class TopicsCommand extends AdminCommand {
     /** Mirror and state of each mirrored partition; nothing when the cluster is an ordinary Kafka. */
     static Map<TopicPartition, String[]> mirrors(Wire wire, ClusterMetadata metadata) {
         Map<TopicPartition, String[]> mirrors = new HashMap<>();
+        for (MirrorDescription mirror : describeMirrors(wire, metadata)) {
+            mirror.topics().forEach(topic -> topic.partitions()
+                    .forEach(p -> mirrors.put(
+                            new TopicPartition(topic.topic(), p.partition()),
+                            new String[] {mirror.mirror(), p.state()})));
+        }
+        return mirrors;
+    }
+
+    /** Empty for an ordinary Kafka. */
+    static List<MirrorDescription> describeMirrors(Wire wire, ClusterMetadata metadata) {
         boolean known = metadata.nodes().keySet().stream()
                 .findFirst()
                 .filter(node -> wire.version(node, PrivateApi.DESCRIBE_CLUSTER_MIRRORS.key())
                         .isPresent())
                 .isPresent();
-        if (known) {
-            for (MirrorDescription mirror : wire.describeMirrors(List.of())) {
-                mirror.topics().forEach(topic -> topic.partitions()
-                        .forEach(p -> mirrors.put(
-                                new TopicPartition(topic.topic(), p.partition()),
-                                new String[] {mirror.mirror(), p.state()})));
-            }
-        }
-        return mirrors;
+        return known ? wire.describeMirrors(List.of()) : List.of();
     }
 
     private void print(List<Row> rows) {

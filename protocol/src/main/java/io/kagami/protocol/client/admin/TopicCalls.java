@@ -78,4 +78,15 @@ public final class TopicCalls {
                 response -> Results.single(
                         response.responses(), row -> Result.status(row.errorCode(), row.errorMessage())));
     }
+
+    /** For a cluster without topic IDs. */
+    public static Call<Result<Void>> delete(String topic, int timeoutMs) {
+        int lastVersionWithNames = 5;
+        return Call.of(
+                new DeleteTopicsRequestData().setTimeoutMs(timeoutMs).setTopicNames(List.of(topic)),
+                lastVersionWithNames,
+                DeleteTopicsResponseData.class,
+                response -> Results.single(
+                        response.responses(), row -> Result.status(row.errorCode(), row.errorMessage())));
+    }
 }
