@@ -159,12 +159,16 @@ public final class NodeSavedRanges implements SavedRangeCalls, AutoCloseable {
                 throw new IOException("one of its log directories is offline");
             }
             List<String> paths = new ArrayList<>();
-            for (Path file : files.mayNamePins(new LogName(topic, partition))) {
+            LogName log = new LogName(topic, partition);
+            for (Path file : files.mayNamePins(log)) {
                 try {
                     if (pinOf(file).filter(range -> range.pin().equals(pin)).isPresent()) {
                         paths.add(file.toString());
                     }
                 } catch (NoSuchFileException e) {
+                    if (files.mayNamePins(log).contains(file)) {
+                        throw e;
+                    }
                     // It may have been renamed, and still name the pin.
                     return filesNaming(pin, topic, partition);
                 }
