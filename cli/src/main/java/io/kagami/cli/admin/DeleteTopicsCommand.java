@@ -260,11 +260,17 @@ final class DeleteTopicsCommand extends AdminCommand {
     private static Result<Void> delete(Wire wire, Topic topic) {
         int timeoutMs = (int) TopicChangeCommand.CHANGE_TIME.toMillis();
         try {
-            return TopicChangeCommand.onController(
-                    wire,
-                    topic.topicId().equals(Uuid.ZERO_UUID)
-                            ? TopicCalls.delete(topic.name(), timeoutMs)
-                            : TopicCalls.delete(topic.topicId(), timeoutMs));
+            if (!topic.topicId().equals(Uuid.ZERO_UUID)) {
+                return TopicChangeCommand.onController(wire, TopicCalls.delete(topic.topicId(), timeoutMs));
+            }
+            // A cluster without topic IDs does not forward the request.
+            ClusterMetadata metadata = wire.metadata(List.of());
+            return wire.call(
+                    metadata.node(metadata.controllerId())
+                            .orElseThrow(() -> new Refused("The cluster at " + wire.address()
+                                    + " has no controller, so topic " + topic.name() + " was not deleted. Try again."))
+                            .id(),
+                    TopicCalls.delete(topic.name(), timeoutMs));
         } catch (Unanswered e) {
             throw new Unanswered(
                     e.getMessage() + " Topic " + topic.name()

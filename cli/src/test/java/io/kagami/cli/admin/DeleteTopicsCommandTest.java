@@ -9,15 +9,22 @@ import io.kagami.protocol.client.ClusterClient;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
 import io.kagami.protocol.client.ClusterMetadata.Topic;
+import io.kagami.protocol.client.Connection;
+import io.kagami.protocol.client.Node;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResult;
+import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.ListGroupsResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,18 +36,32 @@ class DeleteTopicsCommandTest {
 
     /** The topic t has an ID, and the topic old has none. Neither has a leader. */
     private static final ClusterMetadata METADATA = new ClusterMetadata(
-            "c", -1, Map.of(), Map.of("t", topic("t", ID), "old", topic("old", Uuid.ZERO_UUID)), true);
+            "c",
+            1,
+            Map.of(1, new Node(1, "127.0.0.1", 9092)),
+            Map.of("t", topic("t", ID), "old", topic("old", Uuid.ZERO_UUID)),
+            true);
 
     private final FakeCluster cluster = new FakeCluster();
-    private final ShellRun shell = new ShellRun((ClusterClient) Proxy.newProxyInstance(
-            getClass().getClassLoader(),
-            new Class<?>[] {ClusterClient.class},
-            (proxy, method, arguments) -> method.getName().equals("metadata")
-                    ? CompletableFuture.completedFuture(METADATA)
-                    : method.invoke(cluster, arguments)));
+    private final Connection broker = fake(Connection.class, (proxy, method, arguments) -> switch (method.getName()) {
+        case "send" -> cluster.sendToAny((ApiMessage) arguments[0]);
+        case "version" -> OptionalInt.empty();
+        case "open" -> true;
+        default -> null;
+    });
+    private final ShellRun shell =
+            new ShellRun(fake(ClusterClient.class, (proxy, method, arguments) -> switch (method.getName()) {
+                case "metadata" -> CompletableFuture.completedFuture(METADATA);
+                case "connect" -> CompletableFuture.completedFuture(broker);
+                default -> method.invoke(cluster, arguments);
+            }));
     private final List<DeleteTopicsRequestData> deletions = new ArrayList<>();
     private final List<Errors> errors = new ArrayList<>();
     private final List<String> prompts = new ArrayList<>();
+
+    private static <T> T fake(Class<T> type, InvocationHandler handler) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+    }
 
     private static Topic topic(String name, Uuid id) {
         return new Topic(name, id, false, (short) 0, List.of(new PartitionInfo(0, (short) 0, -1, 0)));
@@ -49,6 +70,9 @@ class DeleteTopicsCommandTest {
     @BeforeEach
     void respond() {
         cluster.kafka = request -> {
+            if (request instanceof ListGroupsRequestData) {
+                return new ListGroupsResponseData().setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
+            }
             deletions.add((DeleteTopicsRequestData) request);
             DeleteTopicsResponseData response = new DeleteTopicsResponseData();
             response.responses()
@@ -117,7 +141,7 @@ class DeleteTopicsCommandTest {
         assertThat(run("--topic t,old --json")).isOne();
 
         assertThat(shell.out().replaceAll("\\s", "").replace('"', '\''))
-                .contains("'offsets':null")
+                .contains("'offsets':null,'groups':null")
                 .containsSubsequence(
                         "'topic':'t'",
                         "'deleted':false,'error':'TOPIC_AUTHORIZATION_FAILED'",
