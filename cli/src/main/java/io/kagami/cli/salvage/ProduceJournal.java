@@ -163,7 +163,8 @@ final class ProduceJournal implements AutoCloseable {
         if (prefix.length() == 1 || !Files.isDirectory(file.getParent())) {
             return;
         }
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(file.getParent(), prefix + "*")) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(
+                file.getParent(), other -> other.getFileName().toString().startsWith(prefix))) {
             for (Path other : files) {
                 if (!other.equals(file)) {
                     ProduceJournal namesake = open(other, false);
