@@ -53,6 +53,7 @@ class LayeringTest {
     private static final List<String> ENGINE_LAYERS = List.of(
             "runtime",
             "inspect",
+            "kept",
             "undo",
             "push",
             "failover",

@@ -3,6 +3,8 @@ package io.kagami.mirror;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.core.TopicRequest;
+import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
@@ -48,6 +50,11 @@ public interface MirrorEngine extends AutoCloseable {
     }
 
     CompletionStage<MirrorDescription> describe(String mirror, boolean withPartitions);
+
+    /** The salvage files of deleted mirrors and of no mirror. Requires format version 10, as does the next. */
+    CompletionStage<ListKeptRecordsResponse> unownedFiles(TopicRequest topics);
+
+    CompletionStage<List<TopicResult>> removeUnownedFiles(List<String> keptIds);
 
     /** Contacts the source and evaluates the mirror's filters and ACLs there. An unreachable source gives a warning, not an error. */
     default CompletionStage<SourceCheck> checkSource(String mirror) {

@@ -8,6 +8,7 @@ import io.kagami.protocol.security.SourceUsers;
 import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.FindingKind;
+import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.NodeScrub;
@@ -147,6 +148,7 @@ public final class MirrorMessages {
      * @param latestOffsets stands for the option {@code latest-offsets}, which earlier releases would refuse although they do what it asks
      * @param overrides the options {@code covered-offsets} and {@code no-offset-gap}, of which the same is true
      * @param toTimeMs the time to which an undo returns the topics, or null
+     * @param keptIds the items that an accept removes; empty for all that the topics have now
      */
     public record MirrorTopicsRequest(
             String mirror,
@@ -159,7 +161,8 @@ public final class MirrorMessages {
             @Tag(3) Long offsetGap,
             @Tag(4) boolean latestOffsets,
             @Tag(5) List<String> overrides,
-            @Tag(6) Long toTimeMs)
+            @Tag(6) Long toTimeMs,
+            @Tag(7) List<String> keptIds)
             implements MirrorRequest {
         /** Begins the option that carries {@code timeoutMs} to and from releases without that field. */
         public static final String TIMEOUT_OPTION = "timeout-ms=";
@@ -230,7 +233,8 @@ public final class MirrorMessages {
                     offsetGap,
                     latestOffsets,
                     overrides,
-                    null);
+                    null,
+                    List.of());
         }
 
         public MirrorTopicsRequest withToTime(Long timeMs) {
@@ -245,7 +249,24 @@ public final class MirrorMessages {
                     offsetGap,
                     latestOffsets,
                     overrides,
-                    timeMs);
+                    timeMs,
+                    keptIds);
+        }
+
+        public MirrorTopicsRequest withKeptIds(List<String> ids) {
+            return new MirrorTopicsRequest(
+                    mirror,
+                    topics,
+                    exclude,
+                    options,
+                    operationId,
+                    timeoutMs,
+                    maxLagMs,
+                    offsetGap,
+                    latestOffsets,
+                    overrides,
+                    toTimeMs,
+                    ids);
         }
 
         public MirrorTopicsRequest withOverrides(List<String> others) {
@@ -371,6 +392,11 @@ public final class MirrorMessages {
     /** @param operations empty if the requested one is not known */
     public record DescribeMirrorOperationsResponse(
             short errorCode, @Nullable String errorMessage, List<MirrorOperation> operations) implements ResponseBody {}
+
+    /** @param gaps why the list may be incomplete */
+    public record ListKeptRecordsResponse(
+            short errorCode, @Nullable String errorMessage, List<KeptItem> items, List<Notice> gaps)
+            implements ResponseBody {}
 
     public record ListClusterMirrorsRequest() implements Body {}
 

@@ -18,6 +18,7 @@ import io.kagami.protocol.MirrorMessages.ImportUsersRequest;
 import io.kagami.protocol.MirrorMessages.ImportUsersResponse;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.NodeMessagesRequest;
@@ -87,7 +88,9 @@ public enum PrivateApi {
     DESCRIBE_NODE_VERSIONS(10031, 0, NodeVersionsRequest.class, NodeVersionsResponse.class),
     SALVAGE_MIRROR_TOPICS(10032, 0, MirrorTopicsRequest.class, MirrorResponse.class),
     IMPORT_USERS(10033, 0, ImportUsersRequest.class, ImportUsersResponse.class),
-    UNDO_MIRROR_TOPICS(10034, 0, MirrorTopicsRequest.class, MirrorResponse.class);
+    UNDO_MIRROR_TOPICS(10034, 0, MirrorTopicsRequest.class, MirrorResponse.class),
+    LIST_KEPT_RECORDS(10035, 0, MirrorTopicsRequest.class, ListKeptRecordsResponse.class),
+    ACCEPT_MIRROR_TOPICS(10036, 0, MirrorTopicsRequest.class, MirrorResponse.class);
 
     private static final PrivateApi[] VALUES = values();
 
@@ -141,6 +144,7 @@ public enum PrivateApi {
                 || key == RESTORE_MIRROR_TOPICS.key
                 || key == PUSH_MIRROR_TOPICS.key
                 || key == HAND_OVER_MIRROR_TOPICS.key
-                || key == UNDO_MIRROR_TOPICS.key;
+                || key == UNDO_MIRROR_TOPICS.key
+                || key == ACCEPT_MIRROR_TOPICS.key;
     }
 }

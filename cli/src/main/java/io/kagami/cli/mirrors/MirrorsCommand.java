@@ -8,6 +8,8 @@ import io.kagami.cli.mirrors.inspect.DescribeAction;
 import io.kagami.cli.mirrors.inspect.ListAction;
 import io.kagami.cli.mirrors.inspect.PlanAction;
 import io.kagami.cli.mirrors.inspect.VerifyAction;
+import io.kagami.cli.mirrors.kept.AcceptAction;
+import io.kagami.cli.mirrors.kept.KeptAction;
 import io.kagami.cli.mirrors.manage.ApplyAction;
 import io.kagami.cli.mirrors.manage.CreateAction;
 import io.kagami.cli.mirrors.manage.DeleteAction;
@@ -53,7 +55,8 @@ public final class MirrorsCommand implements Callable<Integer> {
             Map.entry("Set up", List.of("plan", "create", "apply", "start")),
             Map.entry("Watch", List.of("list", "describe", "check", "verify")),
             Map.entry("Switch", List.of("forward", "drain", "failover", "receipt")),
-            Map.entry("Return", List.of("salvage", "restore", "push", "handover", "undo")),
+            Map.entry("Return", List.of("salvage", "restore", "push", "handover")),
+            Map.entry("Mistakes", List.of("kept", "undo", "accept")),
             Map.entry("Manage", List.of("pause", "resume", "recover", "operations", "wait", "delete")));
 
     /** The words that other tools use for a subcommand. */
@@ -81,7 +84,9 @@ public final class MirrorsCommand implements Callable<Integer> {
         ACTIONS.put("restore", RestoreAction::new);
         ACTIONS.put("push", PushAction::new);
         ACTIONS.put("handover", HandoverAction::new);
+        ACTIONS.put("kept", KeptAction::new);
         ACTIONS.put("undo", UndoAction::new);
+        ACTIONS.put("accept", AcceptAction::new);
         ACTIONS.put("delete", DeleteAction::new);
         ACTIONS.put("operations", OperationsAction::new);
         ACTIONS.put("wait", WaitAction::new);

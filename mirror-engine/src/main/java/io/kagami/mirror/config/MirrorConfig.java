@@ -64,6 +64,7 @@ public record MirrorConfig(
         int cutStallMs,
         TopicSelector propertiesExclude,
         TopicSelector loginsExclude,
+        Kept kept,
         Map<MirrorKey, List<String>> filters,
         Map<String, String> security,
         List<String> problems) {
@@ -90,6 +91,12 @@ public record MirrorConfig(
             return !aclsInclude.isEmpty() && !aclsExclude.matchesAll();
         }
     }
+
+    /**
+     * @param retentionMs {@code kept.retention.ms}, or -1 if nothing expires
+     * @param exempt includes the topics of {@code kept.exempt}
+     */
+    public record Kept(long retentionMs, TopicSelector exempt) {}
 
     /** The entries of {@code topics.include} that are plain topic names. */
     public List<String> includedNames() {

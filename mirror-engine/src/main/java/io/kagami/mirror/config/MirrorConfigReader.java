@@ -24,6 +24,7 @@ import java.util.Optional;
 /** Parses the values of one mirror configuration. It collects all problems and substitutes a harmless value for each invalid one. */
 public final class MirrorConfigReader {
     private static final int FETCH_BYTES_MAX = 100 * 1024 * 1024;
+    private static final long KEPT_RETENTION_MS_MIN = 10_000;
 
     private final Map<String, String> configs;
     private final List<String> problems = new ArrayList<>();
@@ -74,6 +75,7 @@ public final class MirrorConfigReader {
                 number(MirrorKey.CUT_STALL, 10_000, Integer.MAX_VALUE),
                 propertiesExclude(),
                 loginsExclude(),
+                kept(),
                 Collections.unmodifiableMap(filters),
                 security(),
                 List.copyOf(problems));
@@ -254,6 +256,21 @@ public final class MirrorConfigReader {
         List<String> patterns = patterns(MirrorKey.LOGINS_EXCLUDE);
         filters.remove(MirrorKey.LOGINS_EXCLUDE);
         return TopicSelector.of(patterns, List.of());
+    }
+
+    private MirrorConfig.Kept kept() {
+        TopicSelector exempt = TopicSelector.of(patterns(MirrorKey.KEPT_EXEMPT), List.of());
+        filters.remove(MirrorKey.KEPT_EXEMPT);
+        String value = text(MirrorKey.KEPT_RETENTION);
+        long retentionMs = value.matches("\\d{1,15}") ? Long.parseLong(value) : -1;
+        if (!value.isEmpty() && retentionMs < KEPT_RETENTION_MS_MIN) {
+            problem(
+                    MirrorKey.KEPT_RETENTION,
+                    "must be empty, or a number of at least " + KEPT_RETENTION_MS_MIN + " with up to 15 digits, not \""
+                            + value + "\"");
+        }
+        // An invalid exemption must not let its topics expire.
+        return new MirrorConfig.Kept(problems.isEmpty() ? retentionMs : -1, exempt);
     }
 
     private List<String> servers() {

@@ -118,7 +118,15 @@ public enum MirrorKey {
             "hold",
             ConfigDef.Type.STRING,
             "Handling of source config changes that may delete destination records: hold waits for "
-                    + "kagami mirrors recover with --accept-config; apply syncs them without confirmation."),
+                    + "kagami mirrors accept or kept.retention.ms; apply syncs them without confirmation."),
+    KEPT_RETENTION(
+            "kept.retention.ms",
+            "",
+            ConfigDef.Type.LONG,
+            "Time after which the mirror accepts a change of the source by itself, and deletes the records that it has kept. "
+                    + "It counts only while the source responds. At least 10000. If empty, nothing expires."),
+    KEPT_EXEMPT(
+            "kept.exempt", "", ConfigDef.Type.LIST, "Regular expressions for topics whose kept records never expire."),
     RETENTION_GAP(
             "retention.gap.policy",
             "continue",

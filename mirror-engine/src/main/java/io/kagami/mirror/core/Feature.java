@@ -63,7 +63,9 @@ public enum Feature {
     /** A push by a pattern spares the unrelated topics of its target. */
     PUSH_ORIGINS(8),
     /** An undo, the appending of a tail, and the groups in a ledger entry. */
-    UNDO(8);
+    UNDO(8),
+    /** The list of kept records, an accept, the expiry, and the deletion of a mirrored topic. */
+    KEPT_RECORDS(8);
 
     private final int metadataVersion;
 

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A start, stop, drain, restore, push, handover or undo. A repeated request finds the operation of the first by its id.
+ * A start, stop, drain, restore, push, handover, undo or accept. A repeated request finds the operation of the first by its id.
  *
  * @param timeoutMs how long a drain waits
  * @param offsetGap with {@link Permit#OFFSET_GAP}, the offsets to skip, or {@code OffsetGap.AUTO}; otherwise 0
@@ -47,6 +47,16 @@ public record OperationRequest(
         return new OperationRequest(id, kind, new TopicRequest(topics, unnamed, permits), timeoutMs);
     }
 
+    /** Like {@link #resolved}, it reuses the field of the exclusions. */
+    public static OperationRequest accept(String id, List<String> topics, List<String> keptIds, Set<Permit> permits) {
+        return resolved(id, MirrorOperation.Kind.ACCEPT, topics, keptIds, permits, 0);
+    }
+
+    /** The items that an accept may remove. */
+    public List<String> keptIds() {
+        return selection.exclude();
+    }
+
     /** See {@link #resolved}. */
     public Set<String> unnamedTopics() {
         return Set.copyOf(selection.exclude());
@@ -77,11 +87,12 @@ public record OperationRequest(
                 && TopicSelector.of(selection.topics(), selection.exclude()).matches(topic);
     }
 
-    /** The topics of a push, a handover or an undo are resolved on arrival, so a repeated request can name other ones. */
+    /** The topics of a push, a handover, an undo or an accept are resolved on arrival, so a repeated request can name other ones. */
     public boolean repeats(OperationRequest first) {
         return (kind == MirrorOperation.Kind.PUSH
                         || kind == MirrorOperation.Kind.HANDOVER
-                        || kind == MirrorOperation.Kind.UNDO)
+                        || kind == MirrorOperation.Kind.UNDO
+                        || kind == MirrorOperation.Kind.ACCEPT)
                 ? kind == first.kind && selection.permits().equals(first.selection.permits())
                 : equals(first);
     }

@@ -49,6 +49,8 @@ public enum Permit {
     UNDO("undo"),
     /** Marks an undo that returns to a point of the backup. It is not a command option. */
     TO_POINT("to-point"),
+    /** Marks an accept that {@code kept.retention.ms} has begun. It is not a command option, and is stored from format version 10. */
+    EXPIRED("expired"),
     /** A salvage appends the tail to the topic instead of writing files. This and the next two are never stored. */
     APPEND("append"),
     SKIP_TRANSACTIONS("skip-transactions"),

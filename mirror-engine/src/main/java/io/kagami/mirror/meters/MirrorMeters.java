@@ -44,6 +44,8 @@ public final class MirrorMeters {
     private final Map<Phase, AtomicLong> phases = new EnumMap<>(Phase.class);
     private final Map<SourceLoss, AtomicLong> orphans = new EnumMap<>(SourceLoss.class);
     private final LagMeters lag;
+    private final KeptMeters kept = new KeptMeters();
+    private final AtomicLong failedOrphans = new AtomicLong();
     private final MirrorExecutor executor;
     private PushMeters push;
     private ForwardMeters forward;
@@ -108,6 +110,10 @@ public final class MirrorMeters {
                     .tags(tags.and("reason", cause.name()))
                     .register(registry));
         }
+        meters.addAll(kept.register(registry, tags));
+        meters.add(Gauge.builder("kagami.mirror.orphaned.failed.partitions", failedOrphans, AtomicLong::get)
+                .tags(tags)
+                .register(registry));
         this.lag = new LagMeters(registry, tags, executor);
         meters.add(Gauge.builder(
                         "kagami.mirror.refresh.age.seconds",
@@ -167,7 +173,10 @@ public final class MirrorMeters {
 
     /** Adds to the count of partitions whose source topic is gone, if the state is of such a partition. */
     public void countOrphan(PartitionState state, int change) {
-        SourceLoss.of(state).ifPresent(cause -> orphans.get(cause).addAndGet(change));
+        SourceLoss.of(state).ifPresent(cause -> {
+            orphans.get(cause).addAndGet(change);
+            failedOrphans.addAndGet(state.phase() == Phase.FAILED ? change : 0);
+        });
     }
 
     /** Registers them on the first call, so that a mirror without pushes has none. */
@@ -184,6 +193,10 @@ public final class MirrorMeters {
             forward = new ForwardMeters(registry, tags);
         }
         return forward;
+    }
+
+    public KeptMeters kept() {
+        return kept;
     }
 
     public LagMeters lag() {
@@ -258,6 +271,7 @@ public final class MirrorMeters {
         syncedAtMs.get(QUOTAS).set(-1);
         groups(0, 0);
         sourceTail(0, 0);
+        kept.publish(List.of());
         cut(-1, false);
     }
 

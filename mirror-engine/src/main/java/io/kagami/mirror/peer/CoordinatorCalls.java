@@ -12,6 +12,7 @@ import io.kagami.mirror.status.TotalLag;
 import io.kagami.mirror.sync.acls.core.SourceLogins;
 import io.kagami.mirror.undo.core.LogRewrite;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
@@ -52,6 +53,12 @@ public interface CoordinatorCalls {
     CompletionStage<SourceCommit> checkCommit(String transactionalId, long producerId, int epoch);
 
     CompletionStage<MirrorDescription> describe(boolean withPartitions);
+
+    /** Finds and counts what the selected topics keep. Requires format version 10, as does the next. */
+    CompletionStage<ListKeptRecordsResponse> kept(TopicRequest topics);
+
+    /** The last periodic survey of what the mirror keeps. It is cheap enough to be polled. */
+    CompletionStage<ListKeptRecordsResponse> latestKept();
 
     /** Much cheaper than {@link #describe}, because each leader sends only its sum. */
     CompletionStage<TotalLag> lag();

@@ -26,7 +26,9 @@ public interface FailoverStore {
         MISSING_TOPICS(4),
         /** A write requires format version 10, as does one of the next. */
         UNDOS(5),
-        APPENDS(6);
+        APPENDS(6),
+        /** A write requires format version 10. */
+        KEPT(7);
 
         private final int code;
 

@@ -106,6 +106,8 @@ public interface LocalCluster {
     /** The metadata index at which a client created the topic; empty if it does not exist, or has ever been mirrored. */
     OptionalLong localCreationIndex(String topic);
 
+    Set<String> mirrorNames();
+
     /** By mirror; without those that have never reached their source. */
     Map<String, String> sourceClusterIds();
 
@@ -142,6 +144,9 @@ public interface LocalCluster {
     CompletionStage<Void> learnSourceIds(String mirror, Map<String, Uuid> byTopic);
 
     CompletionStage<LocalTopic> growMirrorTopic(String mirror, String topic, int partitions, int leaderEpoch);
+
+    /** Deletes a topic while it is mirrored. Refused if a command has changed it since, or unless the term is that of the mirror's coordinator. */
+    CompletionStage<?> deleteMirrorTopic(String mirror, int term, LocalTopic topic);
 
     CompletionStage<Void> setDesired(String mirror, Collection<String> topics, Desired desired, Set<Permit> permits);
 

@@ -1,5 +1,6 @@
 package io.kagami.mirror.ports;
 
+import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import io.kagami.protocol.MirrorMessages.MirrorLoss;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.Receipt;
@@ -59,6 +60,14 @@ public interface LossLedger {
 
     /** Acknowledges the mirror's entries that match. It reads the whole ledger. */
     CompletionStage<Void> acknowledge(String mirror, Predicate<LedgerEntry> which);
+
+    /** Acknowledges the mirror's entries that have these IDs. */
+    CompletionStage<List<LedgerEntryState>> acknowledge(String mirror, List<Uuid> entryIds);
+
+    record FileEntry(Uuid id, LedgerEntry entry, boolean acknowledged) {}
+
+    /** The entries of all mirrors that name a salvage file, oldest first. It reads the whole ledger. */
+    CompletionStage<List<FileEntry>> entriesWithFiles();
 
     /** Damage that a replica has not repaired, and unacknowledged losses by damage, by topic. The internal topics share the empty name. */
     CompletionStage<Map<String, List<Notice>>> damage(Wait wait);

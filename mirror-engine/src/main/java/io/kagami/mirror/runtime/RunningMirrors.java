@@ -16,6 +16,7 @@ import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.failover.core.Drain;
 import io.kagami.mirror.forward.leader.ForwardLeader;
+import io.kagami.mirror.kept.UnownedFiles;
 import io.kagami.mirror.loop.MirrorLoop;
 import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.peer.CoordinatorCalls;
@@ -26,6 +27,7 @@ import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.DisabledClient;
 import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
@@ -110,6 +112,16 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
     @Override
     public void check(String mirror, Map<String, String> configs) {
         MirrorConfig.parse(configs);
+    }
+
+    @Override
+    public CompletionStage<ListKeptRecordsResponse> unownedFiles(TopicRequest topics) {
+        return new UnownedFiles(ports, clock).list(topics);
+    }
+
+    @Override
+    public CompletionStage<List<TopicResult>> removeUnownedFiles(List<String> keptIds) {
+        return new UnownedFiles(ports, clock).remove(keptIds);
     }
 
     @Override

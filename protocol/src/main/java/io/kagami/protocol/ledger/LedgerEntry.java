@@ -124,7 +124,14 @@ public record LedgerEntry(
         /** Records that only the target of a push had, saved before its topic was recreated. */
         TARGET_SALVAGED,
         /** Records that an undo has removed, because they were written after its point. The mark is the stop id. */
-        UNDONE
+        UNDONE,
+        /** An operator or the expiry has given up kept records of a topic. The partition and the offsets are -1, and the mark identifies the items. */
+        ACCEPTED
+    }
+
+    /** Whether an operator must review it. Any other entry counts as acknowledged from the start. */
+    public boolean needsDecision() {
+        return kind != Kind.ACCEPTED && kind != Kind.SOURCE_RECREATED && kind != Kind.GROUP_REWOUND;
     }
 
     /** Whether a command has found that the copy differs or may differ. Such an entry fails a check until it is repaired or acknowledged. */

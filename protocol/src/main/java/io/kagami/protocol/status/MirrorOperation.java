@@ -6,7 +6,7 @@ import io.kagami.protocol.platform.Platform;
 import java.util.HexFormat;
 
 /**
- * The state of a start, stop, drain, restore, push, handover or undo.
+ * The state of a start, stop, drain, restore, push, handover, undo or accept.
  *
  * @param done the topics that have completed the current state; at the end, those that have succeeded
  * @param idleMs since the last progress
@@ -34,6 +34,7 @@ public record MirrorOperation(
         PUSH,
         HANDOVER,
         UNDO,
+        ACCEPT,
         UNKNOWN
     }
 
@@ -58,6 +59,8 @@ public record MirrorOperation(
         HANDING_OVER,
         /** Runs the steps of an undo, which {@code waitingFor} names. */
         UNDOING,
+        /** Removes the kept records. */
+        ACCEPTING,
         SUCCEEDED,
         /** For at least one topic. */
         FAILED,
@@ -72,7 +75,7 @@ public record MirrorOperation(
             return !isFinal()
                     && (next == this
                             || switch (next) {
-                                case STARTING, PREPARING, COMPARING, UNDOING -> this == CHECKING;
+                                case STARTING, PREPARING, COMPARING, UNDOING, ACCEPTING -> this == CHECKING;
                                 case HANDING_OVER -> this == CHECKING || this == COMPARING;
                                 case DRAINING -> this == CHECKING || this == SYNCING;
                                 case SYNCING -> this == DRAINING;

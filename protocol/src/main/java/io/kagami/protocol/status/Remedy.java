@@ -350,6 +350,8 @@ public enum Remedy {
                     + " If the target is lost and the operation has ended, `kagami mirrors push NAME --topics TOPICS --off --force` ends the push"),
     AWAIT_HANDOVER(
             "Repeat the handover with the names of its topics to wait for it. If the target is lost, `kagami mirrors push NAME --topics TOPICS --off --force` makes the topic writable again"),
+    REVIEW_KEPT("Review it with `kagami mirrors kept NAME`"),
+    SET_KEPT_RETENTION("Set the mirror config kept.retention.ms, for example to 604800000 for seven days"),
     UNDO_TO_POINT("To undo bad records or a group reset, add --to with a time before the mistake"),
     UNDO_AGAIN("Fix the cause, then repeat the undo, which continues where it has ended"),
     SELECT_SHARING_TOPICS("Add them to --topics, or add --force if their transactions may become partial"),

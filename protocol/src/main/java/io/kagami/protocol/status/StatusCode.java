@@ -402,6 +402,18 @@ public enum StatusCode {
             config("the source may have changed cleanup.policy to {policy}, which nobody has accepted,"
                     + " so the end of the hold leaves the topic without a policy, and it grows"),
             Remedy.SET_CONFIGS),
+    KEPT_RECORDS(DIFFERS, "{why} (kept records: {records}); an accept {effect}"),
+    KEPT_ACCEPTED(DIFFERS, "accepted: {why}"),
+    KEPT_INCOMPLETE(DIFFERS, "the list of kept records may be incomplete, because {reason}"),
+    KEPT_CHANGED(
+            DIFFERS,
+            "what is kept of the topic has changed since the preview, so it was not accepted",
+            Remedy.REVIEW_KEPT),
+    ACCEPT_BLOCKED(DIFFERS, "the change cannot be accepted now: {reason}"),
+    EXPIRY_RECOMMENDED(
+            DIFFERS,
+            "records that the source deletes by an intended change are kept until somebody accepts it",
+            Remedy.SET_KEPT_RETENTION),
     ACCEPT_REMOVES(
             DIFFERS,
             "accepting the configs removes {records} of the present records per topic, possibly without a salvage file"),

@@ -104,6 +104,7 @@ enum RecordType {
     PUSH_FINISHED_RETAINING(70, in -> PushRecord.Finished.read(in, true)),
     PUSH_RESTORED(71, PushRecord.Restored::read),
     QUOTAS_SYNCED(75, QuotasSynced::read),
+    MIRROR_TOPIC_DELETED(76, TopicRecord.MirrorTopicDeleted::read),
     BUCKET_ROUND_BEGUN(80, BucketRecord.RoundBegun::read),
     BUCKET_TARGET_SET(81, BucketRecord.TargetSet::read),
     BUCKET_HEADS_COMMITTED(82, BucketRecord.HeadsCommitted::read),

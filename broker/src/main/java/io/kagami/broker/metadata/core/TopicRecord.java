@@ -3,6 +3,8 @@ package io.kagami.broker.metadata.core;
 import io.kagami.broker.metadata.core.ClusterState.Change;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding;
+import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -150,6 +152,49 @@ public sealed interface TopicRecord extends ClusterRecord {
 
         static TopicDeleted read(ByteReader in) {
             return new TopicDeleted(in.uuid());
+        }
+    }
+
+    /**
+     * Deletes the copy of a topic that the source has deleted or recreated, without making it writable first. It is stored from format version 10.
+     *
+     * @param term of the mirror's coordinator that proposes it
+     * @param desiredIndex of the topic when the deletion was decided
+     */
+    record MirrorTopicDeleted(String mirror, int term, Uuid id, long desiredIndex) implements TopicRecord {
+        @Override
+        public RecordType type() {
+            return RecordType.MIRROR_TOPIC_DELETED;
+        }
+
+        @Override
+        public Refusal check(ClusterState state) {
+            TopicImage topic = state.topic(id).orElse(null);
+            if (topic == null) {
+                return ClusterRules.unknownTopic(id);
+            }
+            if (!topic.role().isMirroredBy(mirror)
+                    || topic.role().isForwarded()
+                    || topic.desiredIndex() != desiredIndex) {
+                return Refusal.of(
+                        MirrorError.INVALID_CLUSTER_MIRROR_STATE,
+                        StatusCode.SUPERSEDED.of().text());
+            }
+            return ClusterRules.checkTerm(state, mirror, term);
+        }
+
+        @Override
+        public void apply(Change change) {
+            new TopicDeleted(id).apply(change);
+        }
+
+        @Override
+        public void write(ByteWriter out) {
+            out.string(mirror).int32(term).uuid(id).int64(desiredIndex);
+        }
+
+        static MirrorTopicDeleted read(ByteReader in) {
+            return new MirrorTopicDeleted(in.string(), in.int32(), in.uuid(), in.int64());
         }
     }
 

@@ -117,6 +117,20 @@ public final class CommandTable {
                 watched(onMirror(ALTER), "mirror.handover", withAccess(MirrorTopicsRequest.class, to.pushes::handOver));
             case UNDO_MIRROR_TOPICS ->
                 watched(onMirror(ALTER), "mirror.undo", withAccess(MirrorTopicsRequest.class, to.pushes::undo));
+            case LIST_KEPT_RECORDS ->
+                caughtUp(
+                        MirrorGuards.onMirrorOrCluster(DESCRIBE),
+                        NOT_AUDITED,
+                        on(
+                                MirrorTopicsRequest.class,
+                                request -> to.mirrors.kept().list(request)));
+            case ACCEPT_MIRROR_TOPICS ->
+                watched(
+                        MirrorGuards.onMirrorOrCluster(ALTER),
+                        "mirror.accept",
+                        withAccess(
+                                MirrorTopicsRequest.class,
+                                (request, access) -> to.mirrors.kept().accept(request, access)));
             case FORWARD_MIRROR_TOPICS ->
                 watched(onMirror(ALTER), "mirror.forward", on(MirrorTopicsRequest.class, to.mirrors::forward));
             case SALVAGE_MIRROR_TOPICS ->
@@ -160,7 +174,7 @@ public final class CommandTable {
                         withAccess(ReadMirrorLedgerRequest.class, to.ledger::read));
             case ACKNOWLEDGE_MIRROR_LEDGER ->
                 new Command(
-                        MirrorGuards::acknowledge,
+                        MirrorGuards.onMirrorOrCluster(ALTER),
                         "mirror.acknowledge",
                         on(AcknowledgeMirrorLedgerRequest.class, to.ledger::acknowledge));
             case START_SCRUB ->

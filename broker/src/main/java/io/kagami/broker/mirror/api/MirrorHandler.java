@@ -100,6 +100,10 @@ public final class MirrorHandler {
         this.coordinators = coordinators;
     }
 
+    KeptHandler kept() {
+        return new KeptHandler(cluster, engine, coordinators);
+    }
+
     CompletionStage<MirrorResponse> start(MirrorTopicsRequest request) {
         Set<Permit> permits = validate(
                 PrivateApi.START_MIRROR_TOPICS,

@@ -190,6 +190,9 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
                 acknowledgements.onEntry(
                         added.entryIdOrNull(),
                         new Subject(entry.mirror(), entry.kind().name()));
+                if (!entry.needsDecision()) {
+                    acknowledgements.apply(new Acknowledgement(added.entryIdOrNull(), entry.timeMs()));
+                }
                 counts.merge(new Counted(entry.mirror(), entry.kind()), 1L, Long::sum);
                 losses.add(added.entryIdOrNull(), entry);
                 salvages.add(entry);

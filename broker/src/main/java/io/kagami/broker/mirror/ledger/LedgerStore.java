@@ -12,6 +12,7 @@ import io.kagami.broker.network.check.NodeCheck;
 import io.kagami.broker.partition.shard.ShardRouter;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.ports.LossLedger;
+import io.kagami.mirror.ports.LossLedger.FileEntry;
 import io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import io.kagami.protocol.ledger.LedgerEntry;
@@ -216,21 +217,20 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
     @Override
     public CompletionStage<Map<LedgerEntry.Kind, Long>> countUnacknowledged(Predicate<LedgerEntry> which) {
         Map<LedgerEntry.Kind, Long> counted = new EnumMap<>(LedgerEntry.Kind.class);
-        return forEachUnacknowledged(which, 0, (id, entry) -> counted.merge(entry.kind(), 1L, Long::sum))
+        return forEachUnacknowledged(which, (id, entry) -> counted.merge(entry.kind(), 1L, Long::sum))
                 .thenApply(done -> counted);
     }
 
     @Override
     public CompletionStage<List<LedgerEntry>> unacknowledged(Predicate<LedgerEntry> which) {
         List<LedgerEntry> entries = new ArrayList<>();
-        return forEachUnacknowledged(which, 0, (id, entry) -> entries.add(entry))
-                .thenApply(done -> entries);
+        return forEachUnacknowledged(which, (id, entry) -> entries.add(entry)).thenApply(done -> entries);
     }
 
     @Override
     public CompletionStage<Void> acknowledge(String mirror, Predicate<LedgerEntry> which) {
         List<Uuid> ids = new ArrayList<>();
-        return forEachUnacknowledged(which.and(entry -> entry.mirror().equals(mirror)), 0, (id, entry) -> ids.add(id))
+        return forEachUnacknowledged(which.and(entry -> entry.mirror().equals(mirror)), (id, entry) -> ids.add(id))
                 .thenCompose(done -> {
                     CompletionStage<?> stored = CompletableFuture.completedFuture(null);
                     for (int from = 0; from < ids.size(); from += AcknowledgeMirrorLedgerRequest.ENTRIES_MAX) {
@@ -242,9 +242,28 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
                 });
     }
 
-    /** Visits the matching entries and their IDs, one page at a time. */
+    @Override
+    public CompletionStage<List<FileEntry>> entriesWithFiles() {
+        List<FileEntry> entries = new ArrayList<>();
+        return forEach(
+                        entry -> entry.salvaged() != null,
+                        0,
+                        (state, entry) -> entries.add(new FileEntry(state.id(), entry, state.acknowledgedAtMs() >= 0)))
+                .thenApply(done -> entries);
+    }
+
     private CompletionStage<Void> forEachUnacknowledged(
-            Predicate<LedgerEntry> which, long fromOffset, BiConsumer<Uuid, LedgerEntry> visitor) {
+            Predicate<LedgerEntry> which, BiConsumer<Uuid, LedgerEntry> visitor) {
+        return forEach(which, 0, (state, entry) -> {
+            if (state.acknowledgedAtMs() < 0) {
+                visitor.accept(state.id(), entry);
+            }
+        });
+    }
+
+    /** Visits the matching entries and their states, one page at a time. */
+    private CompletionStage<Void> forEach(
+            Predicate<LedgerEntry> which, long fromOffset, BiConsumer<LedgerEntryState, LedgerEntry> visitor) {
         if (fromOffset < 0) {
             return CompletableFuture.completedFuture(null);
         }
@@ -262,11 +281,9 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
                             });
                             return states(ids).thenCompose(states -> {
                                 for (int i = 0; i < states.size(); i++) {
-                                    if (states.get(i).acknowledgedAtMs() < 0) {
-                                        visitor.accept(ids.get(i), entries.get(i));
-                                    }
+                                    visitor.accept(states.get(i), entries.get(i));
                                 }
-                                return forEachUnacknowledged(which, page.nextOffset(), visitor);
+                                return forEach(which, page.nextOffset(), visitor);
                             });
                         },
                         Tasks.blocking("ledger-read"));
@@ -359,7 +376,7 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
                 : router.call(0, ledger -> ledger.states(entryIds));
     }
 
-    /** See {@link LedgerCalls#acknowledge}. */
+    @Override
     public CompletionStage<List<LedgerEntryState>> acknowledge(String mirror, List<Uuid> entryIds) {
         return write(ledger -> ledger.acknowledge(mirror, entryIds));
     }

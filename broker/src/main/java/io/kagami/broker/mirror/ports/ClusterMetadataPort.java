@@ -23,6 +23,7 @@ import io.kagami.broker.metadata.core.Refusal;
 import io.kagami.broker.metadata.core.ReplicationPolicy;
 import io.kagami.broker.metadata.core.TopicChange;
 import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.metadata.core.TopicRecord;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.partition.core.FullDisks;
 import io.kagami.log.core.ProducerIdRange;
@@ -141,6 +142,16 @@ public final class ClusterMetadataPort implements LocalCluster {
         return cluster.image().mirrors().values().stream()
                 .filter(mirror -> mirror.sourceClusterId() != null)
                 .collect(Collectors.toMap(MirrorSpec::name, MirrorSpec::sourceClusterId));
+    }
+
+    @Override
+    public Set<String> mirrorNames() {
+        return Set.copyOf(cluster.image().mirrors().keySet());
+    }
+
+    @Override
+    public CompletionStage<?> deleteMirrorTopic(String mirror, int term, LocalTopic topic) {
+        return cluster.propose(new TopicRecord.MirrorTopicDeleted(mirror, term, topic.topicId(), topic.desiredIndex()));
     }
 
     @Override

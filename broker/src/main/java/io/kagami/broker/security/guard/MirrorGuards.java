@@ -121,9 +121,12 @@ public final class MirrorGuards {
                         "Reading the whole ledger needs DESCRIBE on every mirror; name one mirror instead.");
     }
 
-    /** The entries that belong to no mirror concern the whole cluster. */
-    public static CompletionStage<ApiMessage> acknowledge(Call call) {
-        return (call.body(MirrorRequest.class).mirror().isEmpty() ? Guard.cluster(ALTER) : onMirror(ALTER)).check(call);
+    /** An empty name stands for the ledger entries or salvage files that belong to no mirror, which concern the whole cluster. */
+    public static Guard onMirrorOrCluster(AclOperation operation) {
+        return call -> (call.body(MirrorRequest.class).mirror().isEmpty()
+                        ? Guard.cluster(operation)
+                        : onMirror(operation))
+                .check(call);
     }
 
     /** Whoever controls a quota sync can throttle any client, so that needs the right to alter quotas. */

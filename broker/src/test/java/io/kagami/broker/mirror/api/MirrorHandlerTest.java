@@ -19,6 +19,7 @@ import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.peer.CoordinatorCalls;
 import io.kagami.mirror.peer.Coordinators;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -30,6 +31,7 @@ import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
@@ -72,6 +74,17 @@ class MirrorHandlerTest {
     /** Answers every command with success, and knows no mirror. */
     private static final class AgreeableEngine implements MirrorEngine, Coordinators {
         final List<OperationRequest> operations = new ArrayList<>();
+
+        @Override
+        public CompletionStage<ListKeptRecordsResponse> unownedFiles(TopicRequest topics) {
+            return CompletableFuture.completedFuture(
+                    new ListKeptRecordsResponse((short) 0, null, List.of(), List.of()));
+        }
+
+        @Override
+        public CompletionStage<List<TopicResult>> removeUnownedFiles(List<String> keptIds) {
+            return CompletableFuture.completedFuture(List.of());
+        }
 
         @Override
         public <T> CompletionStage<T> atCoordinator(

@@ -21,6 +21,7 @@ public enum Change {
     PUSH_OR_OFF("Updated the push of", "be changed", null),
     HANDOVER("Handed over", "be handed over to the target", "the topics are read-only here, and are mirrored again"),
     UNDO("Undid the mistake in", "be returned to the source", "the topics are mirrored again"),
+    ACCEPT("Accepted the changes of", "lose their kept records", null),
     /** An operation of a later release. */
     OTHER("Changed", "be changed", null);
 
@@ -53,6 +54,7 @@ public enum Change {
             case RESTORE, UNDO -> action.suggest("check", name, topics);
             case PUSH -> action.suggest("describe", name, " --watch");
             case HANDOVER -> action.suggest("receipt", name, "");
+            case ACCEPT -> action.suggest("kept", name, "");
             default -> action.suggest("describe", name, "");
         };
     }

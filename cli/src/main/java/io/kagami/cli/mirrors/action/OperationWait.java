@@ -75,7 +75,7 @@ public final class OperationWait {
     }
 
     /** Sends the command. */
-    MirrorResponse run(Wire wire, PrivateApi api, MirrorTopicsRequest request, PrintWriter err) {
+    public MirrorResponse run(Wire wire, PrivateApi api, MirrorTopicsRequest request, PrintWriter err) {
         dryRun = request.options().contains("dry-run");
         inBackground("operation-request", () -> {
             brokers = wire.metadata(List.of()).nodes().values();

@@ -75,6 +75,7 @@ public final class WaitAction extends MirrorAction {
                         case PUSH -> Change.PUSH_OR_OFF;
                         case HANDOVER -> Change.HANDOVER;
                         case UNDO -> Change.UNDO;
+                        case ACCEPT -> Change.ACCEPT;
                         case UNKNOWN -> Change.OTHER;
                     };
             ChangeScreen outcome = new ChangeScreen(result);

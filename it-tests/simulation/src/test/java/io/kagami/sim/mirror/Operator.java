@@ -11,6 +11,7 @@ import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -190,6 +191,25 @@ public final class Operator {
                         plain.operationId(),
                         timeoutMs,
                         null));
+    }
+
+    public ListKeptRecordsResponse kept(String topics) {
+        return send(PrivateApi.LIST_KEPT_RECORDS, request(topics), ListKeptRecordsResponse.class);
+    }
+
+    /** Accepts what the topics keep when the request arrives. */
+    public MirrorResponse accept(String topics, Permit... permits) {
+        return command(PrivateApi.ACCEPT_MIRROR_TOPICS, request(topics, permits));
+    }
+
+    /** Accepts what the preview has shown, which must not be empty. */
+    public MirrorResponse accept(String topics, ListKeptRecordsResponse preview) {
+        return command(
+                PrivateApi.ACCEPT_MIRROR_TOPICS,
+                request(topics)
+                        .withKeptIds(preview.items().stream()
+                                .flatMap(item -> item.ids().stream())
+                                .toList()));
     }
 
     public MirrorResponse command(PrivateApi api, MirrorTopicsRequest request) {

@@ -56,7 +56,11 @@ public final class ConfigAdmission {
             MirrorKey.FAILOVER_GAP,
             Feature.STORED_FAILOVER,
             MirrorKey.TOPICS_OFFLOAD,
-            Feature.BUCKET));
+            Feature.BUCKET,
+            MirrorKey.KEPT_RETENTION,
+            Feature.KEPT_RECORDS,
+            MirrorKey.KEPT_EXEMPT,
+            Feature.KEPT_RECORDS));
 
     private static final Executor BLOCKING = Tasks.blocking("mirror-config");
 

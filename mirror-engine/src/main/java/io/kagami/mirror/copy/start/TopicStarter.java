@@ -134,6 +134,12 @@ public final class TopicStarter {
         return copies.size() == selected.size() && !words.isEmpty() ? List.of() : copies;
     }
 
+    /** Starts the topic that the source has created in place of a mirrored one, whose copy has been deleted. */
+    public CompletableFuture<List<TopicResult>> startRecreated(String topic) {
+        discovered().onRecreated(topic);
+        return startNamed(List.of(topic), Set.of(), new Observer() {});
+    }
+
     /** As {@link #start}, but no name is taken for a pattern. */
     public CompletableFuture<List<TopicResult>> startNamed(
             List<String> topics, Set<Permit> permits, Observer observer) {

@@ -38,6 +38,7 @@ import io.kagami.mirror.inspect.ReadinessCheck;
 import io.kagami.mirror.inspect.SourceInspection;
 import io.kagami.mirror.inspect.StartPlan;
 import io.kagami.mirror.inspect.TopicVerification;
+import io.kagami.mirror.kept.KeptRecords;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.operation.Operations;
@@ -62,6 +63,7 @@ import io.kagami.mirror.sync.configs.ConfigSync;
 import io.kagami.mirror.undo.coordinator.Undos;
 import io.kagami.mirror.undo.core.LogRewrite;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
@@ -112,6 +114,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     private final Restores restores;
     private final Pushes pushes;
     private final Undos undos;
+    private final KeptRecords kept;
     private final ForwardCommand forwards;
     private final Switchovers switchovers;
 
@@ -151,6 +154,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.pushes = new Pushes(mirror, term, source.asTarget(), peers, syncs, tails, this::beforeRejoin);
         this.operations = new Operations(mirror, term, this::command);
         this.undos = new Undos(mirror, source, peers, leaders, syncs, pushes, tails, operations::submit);
+        this.kept = new KeptRecords(mirror, term, source, leaders, configs, new AcceptSteps());
         this.descriptions = new Descriptions(mirror, source, assessor, receipts, tails::sourceEnds);
     }
 
@@ -164,6 +168,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         cuts.configured();
         cutWatch.configured();
         undos.begin();
+        kept.begin();
         operations.resume();
         onMetadata();
     }
@@ -185,6 +190,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         pushes.configured();
         syncs.configured();
         discovery.configured();
+        kept.configured();
         cuts.configured();
         cutWatch.configured();
     }
@@ -215,6 +221,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
             case PUSH -> pushes.push(operation);
             case HANDOVER -> pushes.handOver(operation);
             case UNDO -> undos.command(operation);
+            case ACCEPT -> kept.command(operation);
             case UNKNOWN ->
                 throw new Refused(
                         Errors.UNSUPPORTED_VERSION.code(),
@@ -323,6 +330,16 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     private static <T> List<T> concat(List<T> first, List<T> second) {
         return Stream.concat(first.stream(), second.stream()).toList();
+    }
+
+    @Override
+    public CompletionStage<ListKeptRecordsResponse> kept(TopicRequest topics) {
+        return kept.list(topics);
+    }
+
+    @Override
+    public CompletionStage<ListKeptRecordsResponse> latestKept() {
+        return kept.latest();
     }
 
     @Override
@@ -480,9 +497,12 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         return mirror.cluster()
                 .topic(name)
                 .filter(topic -> !topic.role().isWrittenByMirror())
-                .map(topic ->
-                        cuts.forget(topic).thenCompose(left -> syncs.covered().forget(topic.topicId())))
+                .map(this::forget)
                 .orElseGet(() -> CompletableFuture.completedFuture(null));
+    }
+
+    private CompletableFuture<Void> forget(LocalTopic topic) {
+        return cuts.forget(topic).thenCompose(left -> syncs.covered().forget(topic.topicId()));
     }
 
     private void onReceipt(String topic) {
@@ -497,5 +517,32 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         cuts.close();
         cutWatch.close();
         syncs.close();
+    }
+
+    private final class AcceptSteps implements KeptRecords.Commands {
+        @Override
+        public CompletionStage<MirrorOperation> submit(OperationRequest request) {
+            return operations.submit(request);
+        }
+
+        @Override
+        public boolean isInUndo(String topic) {
+            return undos.concerns(topic);
+        }
+
+        @Override
+        public CompletableFuture<Void> forget(LocalTopic topic) {
+            return MirrorCoordinator.this.forget(topic);
+        }
+
+        @Override
+        public CompletableFuture<List<TopicResult>> startAnew(String topic) {
+            return starter.startRecreated(topic);
+        }
+
+        @Override
+        public CompletableFuture<List<TopicResult>> recover(String topic, Set<Permit> permits) {
+            return commands.recover(TopicSelection.of(mirror, List.of(topic), List.of()), permits);
+        }
     }
 }

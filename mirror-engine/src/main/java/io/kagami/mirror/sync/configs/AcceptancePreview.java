@@ -12,10 +12,12 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.status.RemovalCount;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -54,6 +56,15 @@ public record AcceptancePreview(MirrorContext mirror, SourceCluster source, Part
         if (!mirror.cluster().supports(Feature.LAST_COPY)) {
             return completedFuture(StatusCode.ACCEPT_NOT_COUNTED.of("a node runs an earlier release"));
         }
+        return Stages.map(
+                removals(topic),
+                count -> (count.exact() ? StatusCode.ACCEPT_REMOVES : StatusCode.ACCEPT_REMOVES_AT_MOST)
+                        .of(count.records()),
+                failure -> StatusCode.ACCEPT_NOT_COUNTED.of(Texts.reason(failure)));
+    }
+
+    /** Counts by the last read of the source's configs. It fails if the source or a leader does. */
+    public CompletableFuture<RemovalCount> removals(LocalTopic topic) {
         DestinationConfigs current =
                 mirror.destinationConfigs(mirror.cluster().configs().overrides(topic.name()));
         DestinationConfigs accepted = sync.sourceConfigs()
@@ -66,7 +77,7 @@ public record AcceptancePreview(MirrorContext mirror, SourceCluster source, Part
             for (MirrorPartition id : ids) {
                 EndOffsets.End start = starts.get(SourceKey.of(topic, id.partition()));
                 if (start.error() != null) {
-                    return completedFuture(StatusCode.ACCEPT_NOT_COUNTED.of(start.error()));
+                    return CompletableFuture.failedFuture(new IOException(start.error()));
                 }
                 long copyStart = sync.sourceConfigs()
                         .startOffsets(topic.name())
@@ -76,11 +87,7 @@ public record AcceptancePreview(MirrorContext mirror, SourceCluster source, Part
                         id,
                         RetentionRules.hasOwnRetention(accepted) || start.offset() <= copyStart ? 0 : start.offset());
             }
-            return Stages.map(
-                    leaders.countRemovals(followed, RetentionRules.cleaningValues(accepted)),
-                    count -> (count.exact() ? StatusCode.ACCEPT_REMOVES : StatusCode.ACCEPT_REMOVES_AT_MOST)
-                            .of(count.records()),
-                    failure -> StatusCode.ACCEPT_NOT_COUNTED.of(Texts.reason(failure)));
+            return leaders.countRemovals(followed, RetentionRules.cleaningValues(accepted));
         });
     }
 }

@@ -12,6 +12,7 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;
 import io.kagami.mirror.source.SourceConfigs.Problem;
 import io.kagami.mirror.status.Findings;
+import io.kagami.mirror.sync.configs.core.ConfigRules;
 import io.kagami.mirror.sync.configs.core.ConfigRules.Action;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.EffectiveConfigs;
@@ -143,6 +144,22 @@ public final class ConfigSync {
     /** The next round applies what is held for these topics, unless the source's configs have changed again by then. */
     public void accept(Collection<String> topics) {
         topics.forEach(topic -> accepted.put(topic, configs.last(topic)));
+    }
+
+    /** As {@link #accept}, for a round that starts now. If that fails, no later round applies the change. */
+    public CompletableFuture<Void> acceptNow(String topic) {
+        accept(List.of(topic));
+        return timer.now().thenRun(() -> accepted.remove(topic));
+    }
+
+    /** Describes the topic's held changes, by the last read of the source's configs. */
+    public List<String> heldChanges(String topic) {
+        Inputs inputs = inputs(topic);
+        return inputs.source().stream()
+                .flatMap(last -> baseline(inputs).changes(last, acceptsAll()).stream())
+                .filter(change -> change.action() == Action.HELD)
+                .map(ConfigRules.Change::why)
+                .toList();
     }
 
     /** The next round undoes what clients have changed in these topics since their failover. It ends no hold. */

@@ -15,6 +15,7 @@ public final class DiscoveredTopics {
 
     private final Set<String> selected = new HashSet<>();
     private final Set<String> appeared = new HashSet<>();
+    private final Set<String> recreated = new HashSet<>();
 
     /** @param applied the filter under which earlier coordinators may have run discovery, or null */
     public DiscoveredTopics(TopicSelector applied) {
@@ -41,10 +42,18 @@ public final class DiscoveredTopics {
     /** If the topic is deleted and discovered again, it counts as having appeared. */
     public void onCreated(String topic) {
         selected.remove(topic);
+        recreated.remove(topic);
+    }
+
+    /** The topic has appeared on the source in place of one that was mirrored, whether or not a filter matches it. */
+    public void onRecreated(String topic) {
+        recreated.add(topic);
     }
 
     /** The position at which a topic is created now. */
     public StartPosition positionOf(String topic, StartPosition configured) {
-        return configured.isLatest() && appeared.contains(topic) ? StartPosition.EARLIEST : configured;
+        return configured.isLatest() && (appeared.contains(topic) || recreated.contains(topic))
+                ? StartPosition.EARLIEST
+                : configured;
     }
 }

@@ -11,6 +11,7 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * A held topic keeps its previous {@code cleanup.policy}, which the source may have replaced. If the hold ends without the source's configs being
@@ -41,6 +42,30 @@ public final class SourcePolicy {
         return storesMarker
                 ? Map.of(POLICY, policy, SOURCE_POLICY, String.join(",", of(topic)))
                 : Map.of(POLICY, policy);
+    }
+
+    /**
+     * The config changes by which an operator accepts the hold of a stopped topic; empty if there is nothing to accept. A topic that would be left without
+     * a policy gets the source's. A null value removes an override.
+     */
+    public static Map<String, String> onAcceptance(DestinationConfigs topic) {
+        Map<String, String> changes = new TreeMap<>();
+        HeldRecords held = HeldRecords.marked(topic);
+        if (held.deleted()) {
+            changes.put(RetentionRules.START_HELD, "false");
+        }
+        if (held.compacted()) {
+            changes.put(RetentionRules.COMPACTION_HELD, "false");
+        }
+        if (suspension(topic).isPresent()) {
+            changes.put(POLICY, String.join(",", of(topic)));
+        } else if (isReplaced(topic)) {
+            changes.put(POLICY, String.join(",", remaining(topic)));
+        }
+        if (!changes.isEmpty() && topic.overrides().containsKey(SOURCE_POLICY)) {
+            changes.put(SOURCE_POLICY, null);
+        }
+        return changes;
     }
 
     /** Whether the topic is held, and its policy has a rule that the source has dropped. */

@@ -1,0 +1,104 @@
+package io.kagami.cli.mirrors.kept;
+
+import io.kagami.cli.option.TopicOptions;
+import io.kagami.cli.view.NoticeJson;
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.view.Table;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.KeptItem;
+import io.kagami.protocol.status.Notice;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The kept items as a table and as JSON.
+ *
+ * @param mirror empty for the salvage files that belong to no mirror
+ */
+record KeptList(String mirror, List<KeptItem> items, List<Notice> gaps) {
+    static KeptList read(Wire wire, String mirror, TopicOptions selection) {
+        List<String> topics = selection.topics().isEmpty() ? List.of("all") : selection.topics();
+        ListKeptRecordsResponse response = wire.mirrors(
+                PrivateApi.LIST_KEPT_RECORDS,
+                new MirrorTopicsRequest(mirror, topics, selection.exclude(), List.of()),
+                ListKeptRecordsResponse.class);
+        wire.check(
+                response.errorCode(),
+                response.errorMessage(),
+                "Cannot list the kept records" + (mirror.isEmpty() ? "" : " of mirror " + mirror));
+        return new KeptList(mirror, response.items(), response.gaps());
+    }
+
+    /** The arguments that name the mirror in a suggested command. */
+    List<String> positionals() {
+        return mirror.isEmpty() ? List.of() : List.of(mirror);
+    }
+
+    List<String> lines(Screen screen) {
+        if (items.isEmpty()) {
+            String none = mirror.isEmpty()
+                    ? "No selected salvage file is without a mirror. To list what a mirror keeps, give its name."
+                    : "Mirror " + mirror + " keeps nothing of these topics that its source lacks.";
+            return screen.fit(gaps.isEmpty() ? none : "Nothing was found on the nodes that have responded.");
+        }
+        Table table = new Table("TOPIC", "WHY", "RECORDS", "SIZE", "UNTIL");
+        items.forEach(item -> table.row(
+                item.topic(), item.cause().text(), item.recordsText(), Numbers.bytes(item.bytes()), item.untilText()));
+        List<String> notes = new ArrayList<>();
+        items.stream()
+                .filter(item -> item.detail() != null)
+                .forEach(item -> notes.add(item.topic() + ": " + item.detail() + "."));
+        items.stream()
+                .filter(item -> item.obstacle() != null)
+                .map(item -> item.topic() + " cannot be accepted now: " + item.obstacle() + ".")
+                .distinct()
+                .forEach(notes::add);
+        if (items.stream().anyMatch(item -> item.expiry() == KeptItem.Expiry.STOPPED)) {
+            notes.add(
+                    "So much of the mirror is affected at once that these changes do not expire. Undo or accept them.");
+        }
+        List<String> lines = new ArrayList<>(table.lines());
+        if (!notes.isEmpty()) {
+            lines.add("");
+            notes.forEach(note -> lines.addAll(screen.fit(Printable.text(note))));
+        }
+        return lines;
+    }
+
+    List<String> warnings() {
+        return gaps.stream()
+                .map(gap -> "Warning: " + Printable.text(gap.text()) + ".")
+                .toList();
+    }
+
+    Map<String, Object> json() {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("mirror", mirror.isEmpty() ? null : mirror);
+        map.put("complete", gaps.isEmpty());
+        map.put("items", items.stream().map(KeptList::json).toList());
+        map.put("gaps", NoticeJson.of(gaps));
+        return map;
+    }
+
+    private static Map<String, Object> json(KeptItem item) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("topic", item.topic());
+        map.put("cause", item.cause().name());
+        map.put("records", item.records());
+        map.put("exact", item.exact());
+        map.put("bytes", item.bytes());
+        map.put("expiry", item.expiry().name());
+        map.put("expiresAtMs", item.expiresAtMs() < 0 ? null : item.expiresAtMs());
+        map.put("undoable", item.undoable());
+        map.put("detail", item.detail());
+        map.put("obstacle", item.obstacle());
+        return map;
+    }
+}

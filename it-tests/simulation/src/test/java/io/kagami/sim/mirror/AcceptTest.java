@@ -1,0 +1,268 @@
+package io.kagami.sim.mirror;
+
+import static io.kagami.sim.mirror.Operator.ok;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.status.KeptItem;
+import io.kagami.protocol.status.KeptItem.Cause;
+import io.kagami.protocol.status.MirrorOperation;
+import io.kagami.protocol.status.StatusCode;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Each kind of kept item is listed with its records, and one accept ends it. */
+class AcceptTest extends KeptScenarios {
+    @Test
+    void theCopyOfADeletedTopicIsDeletedWithItsOffsets() {
+        simulate(3, () -> {
+            world.source.groups.commit("billing", "t1", 0, 1, -1);
+            world.await("the offset", () -> world.committed("billing", "t1", 0) == 1);
+            delete("t1");
+            KeptItem item = assertKept("t1", Cause.DELETED, 10);
+            assertThat(item.undoable()).isTrue();
+            assertThat(gauge("kept.bytes", "cause", "DELETED"))
+                    .isEqualTo((double) item.bytes())
+                    .isPositive();
+            assertThat(gauge("orphaned.failed.partitions"))
+                    .isEqualTo(gauge("partitions", "state", "FAILED"))
+                    .isOne();
+            ok(world.operator.accept("t1", Permit.DRY_RUN));
+            assertThat(world.topic("t1")).isNotNull();
+            acceptAll();
+            assertThat(world.topic("t1")).isNull();
+            ok(world.operator.accept("t1"));
+            assertThat(gauge("orphaned.failed.partitions")).isZero();
+            assertThat(gauge("partitions", "state", "FAILED")).isZero();
+
+            world.source.groups.committed.clear();
+            create("t1", 3);
+            world.awaitEqual();
+            world.run(10_000);
+            assertThat(world.committed("billing", "t1", 0)).isEqualTo(-1);
+        });
+    }
+
+    @Test
+    void aRecreatedTopicIsMirroredFromItsStartEvenWithoutDiscovery() {
+        simulate(1, () -> {
+            ok(world.operator.alter("topics.include", null));
+            ok(world.operator.alter("topics.start.position", "latest"));
+            recreate("t1");
+            assertKept("t1", Cause.RECREATED, 10);
+            acceptAll();
+            world.awaitEqual();
+            assertThat(world.log("t1", 0).start()).isZero();
+        });
+    }
+
+    @Test
+    void theCommandsListAndAcceptAHeldConfig() {
+        simulate(1, () -> {
+            hold("t1", "cleanup.policy", "compact");
+            assertKept("t1", Cause.CONFIG_HELD, 9);
+            Operator.CliResult listed = world.operator.cli("mirrors", "kept", "m");
+
+            assertThat(listed.out()).contains("mirrors undo m --topics t1", "mirrors accept m --topics t1");
+            assertThat((List<?>) world.operator
+                            .cli("mirrors", "kept", "m", "--json")
+                            .json()
+                            .get("items"))
+                    .hasSize(1);
+            assertThat(world.operator
+                            .cli("mirrors", "accept", "m", "--topics", "t1", "--dry-run")
+                            .exitCode())
+                    .isZero();
+            assertThat(isHeld("t1")).isTrue();
+            assertThat(world.operator
+                            .cli("mirrors", "accept", "m", "--topics", "t1", "--yes")
+                            .exitCode())
+                    .isZero();
+            assertThat(world.topic("t1").configs()).isEqualTo(Map.of("cleanup.policy", "compact"));
+            assertThat(kept()).isEmpty();
+
+            assertThat(world.operator.cli("ledger").exitCode()).isZero();
+        });
+    }
+
+    @Test
+    @Tag("full")
+    void recordsThatOutlastARevertedChangeAreRemoved() {
+        simulate(1, () -> {
+            hold("t1", "retention.ms", "1000");
+            onSource("t1").trim(4);
+            world.run(5_000);
+            world.source.configs.remove("t1");
+            assertKept("t1", Cause.RECORDS_HELD, 4);
+            acceptAll();
+            world.awaitEqual();
+        });
+    }
+
+    @Test
+    @Tag("full")
+    void aHoldAfterAFailoverEndsWithThePolicyOfTheSource() {
+        simulate(1, () -> {
+            hold("t1", "cleanup.policy", "compact");
+            ok(world.operator.stop("t1"));
+            world.source.stopAll();
+            assertThat(assertKept("t1", Cause.HELD_AFTER_FAILOVER, 9).undoable())
+                    .isFalse();
+            acceptAll();
+            assertThat(isHeld("t1")).isFalse();
+            assertThat(world.topic("t1").configs()).containsEntry("cleanup.policy", "compact");
+        });
+    }
+
+    @Test
+    @Tag("full")
+    void aHaltedPartitionContinues() {
+        simulate(1, () -> {
+            hold("t1", "retention.ms", "1000");
+            ok(world.operator.pause("t1"));
+            append("t1", 10);
+            onSource("t1").trim(15);
+            world.operator.resume("t1");
+            awaitError("t1", StatusCode.RETENTION_GAP_KEPT);
+            assertThat(kept()).extracting(KeptItem::cause).containsExactly(Cause.CONFIG_HELD, Cause.RETENTION_GAP);
+            acceptAll();
+            world.awaitEqual();
+        });
+    }
+
+    @Test
+    void onlyTheFilesOfThePreviewAreRemoved() {
+        simulate(1, () -> {
+            deleteUnread("t1", 4);
+            assertThat(assertKept("t1", Cause.UNREAD_DELETED, 4).undoable()).isTrue();
+            ListKeptRecordsResponse preview = world.operator.kept("t1");
+            deleteUnread("t1", 7);
+            assertKept("t1", Cause.UNREAD_DELETED, 7);
+            ok(world.operator.accept("t1", preview));
+            ok(world.operator.accept("t1", preview));
+            assertThat(assertKept("t1", Cause.UNREAD_DELETED, 3).undoable()).isTrue();
+            acceptAll();
+        });
+    }
+
+    @Test
+    @Tag("full")
+    void aMistakeAfterThePreviewIsNotAccepted() {
+        simulate(1, () -> {
+            hold("t1", "retention.ms", "900000");
+            ListKeptRecordsResponse preview = world.operator.kept("t1");
+            world.source.configs.put("t1", Map.of("retention.ms", "1"));
+            assertRefused(world.operator.accept("t1", preview), StatusCode.KEPT_CHANGED);
+            preview = world.operator.kept("t1");
+            world.source.topics.remove("t1");
+            assertRefused(world.operator.accept("t1", preview), StatusCode.ACCEPT_BLOCKED);
+            awaitError("t1", StatusCode.TOPIC_DELETED);
+            assertRefused(world.operator.accept("t1", preview), StatusCode.KEPT_CHANGED);
+            preview = world.operator.kept("t1");
+            create("t1", 1);
+            assertRefused(world.operator.accept("t1", preview), StatusCode.KEPT_CHANGED);
+            assertKept("t1", Cause.RECREATED, 10);
+            assertThat(world.ledger()).noneMatch(entry -> entry.kind() == LedgerEntry.Kind.ACCEPTED);
+        });
+    }
+
+    @Test
+    @Tag("full")
+    void aCopyStaysWhileTheSourceIsSilent() {
+        simulate(1, () -> {
+            delete("t1");
+            world.source.stopAll();
+            assertThat(assertKept("t1", Cause.DELETED, 10).obstacle()).isNotNull();
+            assertRefused(world.operator.accept("t1"), StatusCode.ACCEPT_BLOCKED);
+        });
+    }
+
+    @Test
+    @Tag("full")
+    void aSilentNodeMakesTheListIncomplete() {
+        simulate(3, () -> {
+            deleteUnread("t1", 4);
+            ListKeptRecordsResponse preview = world.operator.kept("t1");
+            world.failOver("t1", 0);
+            world.run(10_000);
+            assertThat(world.operator.kept("all").gaps())
+                    .isNotEmpty()
+                    .allMatch(gap -> gap.is(StatusCode.KEPT_INCOMPLETE));
+            assertThat(world.operator.cli("mirrors", "kept", "m").exitCode()).isOne();
+            assertRefused(world.operator.accept("t1", preview), StatusCode.KEPT_INCOMPLETE);
+        });
+    }
+
+    @Test
+    @Tag("full")
+    void theFilesOfADeletedMirrorAreRemovedWithoutItsName() {
+        simulate(1, () -> {
+            deleteUnread("t1", 4);
+            assertThat((List<?>) world.operator
+                            .cli("mirrors", "kept", "--json")
+                            .json()
+                            .get("items"))
+                    .isEmpty();
+            ok(world.operator.stop("all"));
+            ok(world.operator.delete());
+            assertThat((List<?>) world.operator
+                            .cli("mirrors", "kept", "--json")
+                            .json()
+                            .get("items"))
+                    .hasSize(1);
+            assertThat(world.operator
+                            .cli("mirrors", "accept", "--topics", "all", "--yes")
+                            .exitCode())
+                    .isZero();
+            assertThat((List<?>) world.operator
+                            .cli("mirrors", "kept", "--json")
+                            .json()
+                            .get("items"))
+                    .isEmpty();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Tag("full")
+    void theNextCoordinatorResumes(boolean afterDeletion) {
+        simulate(3, () -> {
+            ok(world.operator.alter("topics.include", null));
+            recreate("t1");
+            ListKeptRecordsResponse preview = world.operator.kept("t1");
+            world.operator.async(() -> world.operator.accept("t1", preview));
+            Uuid copy = world.topic("t1").id();
+            while (afterDeletion
+                    ? world.topic("t1") != null
+                    : world.auditor.image().operations().of("m").isEmpty()) {
+                world.run(1);
+            }
+            world.crash(false);
+            world.await(
+                    "the new topic",
+                    () -> world.topic("t1") != null && !world.topic("t1").id().equals(copy));
+            world.awaitEqual();
+            world.await(
+                    "the end",
+                    () -> world.auditor.image().operations().of("m").get(0).hasEnded());
+            assertThat(world.auditor
+                            .image()
+                            .operations()
+                            .of("m")
+                            .get(0)
+                            .status()
+                            .state())
+                    .isEqualTo(MirrorOperation.State.SUCCEEDED);
+            assertThat(world.ledger())
+                    .filteredOn(entry -> entry.kind() == LedgerEntry.Kind.ACCEPTED)
+                    .hasSize(1);
+        });
+    }
+}

@@ -1,0 +1,129 @@
+package io.kagami.mirror.kept;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.config.MirrorConfig;
+import io.kagami.mirror.kept.core.Countdown;
+import io.kagami.mirror.kept.core.ExpiryRules;
+import io.kagami.mirror.kept.core.Inventory;
+import io.kagami.mirror.kept.core.Item;
+import io.kagami.mirror.kept.core.Rows;
+import io.kagami.mirror.ports.FailoverStore.Table;
+import io.kagami.protocol.status.KeptItem;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+
+/**
+ * Counts the time of each item on the monotonic clock, and stores it for the next coordinator. Time that was not stored is counted again, so a restart
+ * can only delay an expiry. Used on the mirror's loop only.
+ */
+final class ExpiryTimer {
+    private static final long INTERVAL_MS_MAX = 30_000;
+    private static final int SURVEYS_PER_RETENTION = 20;
+
+    /** A restart loses at most this fraction of the retention. */
+    private static final int WRITES_PER_RETENTION = 500;
+
+    private static final int ROWS_PER_WRITE = 10_000;
+
+    private final MirrorContext mirror;
+
+    /** Null until it has been loaded, and after a failed write. */
+    private Map<String, Countdown> stored;
+
+    private Map<String, Countdown> countdowns;
+    private Set<String> counting = Set.of();
+    private long countedAtMs;
+    private long storedAtMs;
+
+    ExpiryTimer(MirrorContext mirror) {
+        this.mirror = mirror;
+    }
+
+    long intervalMs() {
+        long retentionMs = mirror.config().kept().retentionMs();
+        return retentionMs < 0 ? INTERVAL_MS_MAX : Math.min(INTERVAL_MS_MAX, retentionMs / SURVEYS_PER_RETENTION);
+    }
+
+    private ExpiryRules rules(Inventory inventory) {
+        MirrorConfig.Kept config = mirror.config().kept();
+        return new ExpiryRules(config.retentionMs(), config.exempt()::includes, inventory);
+    }
+
+    private Countdown countdown(Item item) {
+        return countdowns == null ? Countdown.START : countdowns.getOrDefault(item.id(), Countdown.START);
+    }
+
+    Predicate<Item> due(Inventory inventory) {
+        ExpiryRules rules = rules(inventory);
+        return item -> rules.isDue(item, countdown(item));
+    }
+
+    /** @param items of the inventory */
+    List<KeptItem> rows(Inventory inventory, List<Item> items) {
+        ExpiryRules rules = rules(inventory);
+        return Rows.merge(items.stream()
+                .map(item -> {
+                    long remainingMs = rules.remainingMs(item, countdown(item));
+                    return Rows.of(
+                            item,
+                            rules.standing(item, countdown(item)),
+                            remainingMs < 0 ? -1 : mirror.executor().nowMs() + remainingMs);
+                })
+                .toList());
+    }
+
+    CompletableFuture<Void> load() {
+        if (stored != null) {
+            return completedFuture(null);
+        }
+        return mirror.flow()
+                .on(mirror.failovers().load(mirror.name(), Table.KEPT))
+                .thenAccept(rows -> {
+                    stored = new TreeMap<>();
+                    rows.forEach((id, row) -> stored.put(id, Countdown.decode(row)));
+                    countdowns = countdowns == null ? new TreeMap<>(stored) : countdowns;
+                });
+    }
+
+    /** Requires {@link #load}. Calls must not overlap. */
+    CompletableFuture<Void> advance(Inventory inventory) {
+        long nowMs = mirror.executor().elapsedMs();
+        ExpiryRules rules = rules(inventory);
+        // Nothing was observed during a pause of the process or a slow survey.
+        countdowns = rules.advance(countdowns, counting, Math.min(nowMs - countedAtMs, intervalMs()));
+        counting = rules.counting();
+        countedAtMs = nowMs;
+        boolean periodic = nowMs - storedAtMs >= mirror.config().kept().retentionMs() / WRITES_PER_RETENTION;
+        Map<String, Countdown> changes = new TreeMap<>();
+        stored.keySet().stream().filter(id -> !countdowns.containsKey(id)).forEach(id -> changes.put(id, null));
+        countdowns.forEach((id, countdown) -> {
+            Countdown old = stored.getOrDefault(id, Countdown.START);
+            if (old.dueMs() != countdown.dueMs() || (periodic && !old.equals(countdown))) {
+                changes.put(id, countdown);
+            }
+        });
+        storedAtMs = periodic ? nowMs : storedAtMs;
+        return changes.isEmpty() ? completedFuture(null) : write(changes);
+    }
+
+    /** Rows beyond the limit still differ at the next call. */
+    private CompletableFuture<Void> write(Map<String, Countdown> changes) {
+        Map<String, Countdown> after = new TreeMap<>(stored);
+        Map<String, ByteBuffer> rows = new TreeMap<>();
+        changes.keySet().stream().limit(ROWS_PER_WRITE).forEach(id -> {
+            rows.put(id, changes.get(id) == null ? null : changes.get(id).encode());
+            after.compute(id, (same, old) -> changes.get(id));
+        });
+        stored = null;
+        return mirror.flow()
+                .on(mirror.failovers().write(mirror.name(), Table.KEPT, rows))
+                .thenRun(() -> stored = after);
+    }
+}

@@ -1,0 +1,245 @@
+package io.kagami.mirror.kept;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.OperationRequest;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.kept.core.Amount;
+import io.kagami.mirror.kept.core.Inventory;
+import io.kagami.mirror.kept.core.Item;
+import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.mirror.operation.Operation;
+import io.kagami.mirror.operation.TopicSelection;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.sync.configs.ConfigSync;
+import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.MirrorOperation;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The entry point of this package: lists what one mirror keeps, accepts it on request, and lets it expire. Used on the mirror's loop only. */
+public final class KeptRecords {
+    private static final Logger LOG = LoggerFactory.getLogger(KeptRecords.class);
+
+    /** Each expiry is a stored operation, so one that keeps failing must not displace the others from the list of recent ones. */
+    private static final int SURVEYS_AFTER_FAILURE = 10;
+
+    private static final long RECOUNT_MS = 600_000;
+    private static final int ITEMS_PER_EXPIRY = 1_000;
+
+    /** The work of other features on which an accept builds. */
+    public interface Commands {
+        CompletionStage<MirrorOperation> submit(OperationRequest request);
+
+        boolean isInUndo(String topic);
+
+        /** Takes a topic that is about to be deleted out of the consistent cut and the covered offsets. */
+        CompletableFuture<Void> forget(LocalTopic topic);
+
+        CompletableFuture<List<TopicResult>> startAnew(String topic);
+
+        CompletableFuture<List<TopicResult>> recover(String topic, Set<Permit> permits);
+    }
+
+    private final MirrorContext mirror;
+    private final Commands commands;
+    private final Survey survey;
+    private final RecordCounts counts;
+    private final Removals removals;
+    private final ExpiryTimer expiry;
+
+    /** Null until the first survey has ended. */
+    private Survey.Result latest;
+
+    /** Null while a periodic survey runs, and before {@link #begin}. */
+    private MirrorExecutor.Cancel timer;
+
+    /** By ID, the last counts for {@link #latest()}. */
+    private final Map<String, Amount> counted = new HashMap<>();
+
+    private long recountAtMs = Long.MIN_VALUE;
+    private boolean counting;
+    private boolean expiring;
+    private long expiryPausedUntilMs = Long.MIN_VALUE;
+
+    public KeptRecords(
+            MirrorContext mirror,
+            int term,
+            SourceCluster source,
+            PartitionLeaders leaders,
+            ConfigSync configs,
+            Commands commands) {
+        this.mirror = mirror;
+        this.commands = commands;
+        LogItems logs = new LogItems(mirror, configs);
+        this.survey = new Survey(
+                mirror,
+                source,
+                leaders,
+                logs,
+                new SavedFiles(mirror.cluster(), mirror.saved(), mirror.ledger()),
+                commands::isInUndo);
+        this.counts = new RecordCounts(mirror, source, leaders, logs);
+        this.removals = new Removals(mirror, term, survey, commands);
+        this.expiry = new ExpiryTimer(mirror);
+    }
+
+    /** The surveys end with the coordinator's term. */
+    public void begin() {
+        timer = mirror.executor().after(expiry.intervalMs(), this::round);
+    }
+
+    /** Applies a changed retention. */
+    public void configured() {
+        if (timer != null) {
+            timer.cancel();
+            begin();
+        }
+    }
+
+    private void round() {
+        if (!mirror.cluster().supports(Feature.KEPT_RECORDS)) {
+            begin();
+            return;
+        }
+        timer = null;
+        mirror.whenDone(
+                expiry.load().thenCompose(loaded -> survey.run()).thenCompose(found -> expiry.advance(found.inventory())
+                        .thenApply(stored -> found)),
+                found -> {
+                    publish(found);
+                    expire(found.inventory());
+                    begin();
+                },
+                failure -> {
+                    LOG.atInfo()
+                            .addKeyValue("mirror", mirror.name())
+                            .addKeyValue("reason", Texts.reason(failure))
+                            .log("Cannot load or store the times of the kept records; retrying");
+                    begin();
+                });
+    }
+
+    private void publish(Survey.Result found) {
+        latest = found;
+        mirror.meters()
+                .kept()
+                .publish(expiry.rows(found.inventory(), found.inventory().items()));
+    }
+
+    private void expire(Inventory inventory) {
+        List<String> ids = inventory.items().stream()
+                .filter(expiry.due(inventory))
+                .map(Item::id)
+                .limit(ITEMS_PER_EXPIRY)
+                .toList();
+        if (ids.isEmpty() || expiring || mirror.executor().elapsedMs() < expiryPausedUntilMs) {
+            return;
+        }
+        expiring = true;
+        OperationRequest request = OperationRequest.accept(
+                MirrorOperation.newId(),
+                ids.stream().map(Item::topicOf).distinct().toList(),
+                ids,
+                Set.of(Permit.EXPIRED));
+        mirror.whenDone(
+                mirror.flow()
+                        .<MirrorOperation>iterate(
+                                null,
+                                status -> status != null && status.state().isFinal(),
+                                status -> commands.submit(request)),
+                status -> onExpiry(
+                        request,
+                        status.state() == MirrorOperation.State.SUCCEEDED ? null : "see the operation's result"),
+                failure -> onExpiry(request, Texts.reason(failure)));
+    }
+
+    /** @param failure null after a success */
+    private void onExpiry(OperationRequest request, String failure) {
+        expiring = false;
+        if (failure != null) {
+            expiryPausedUntilMs = mirror.executor().elapsedMs() + SURVEYS_AFTER_FAILURE * expiry.intervalMs();
+            LOG.atWarn()
+                    .addKeyValue("mirror", mirror.name())
+                    .addKeyValue("operation", request.id())
+                    .addKeyValue("reason", failure)
+                    .log("Not all expired records were removed; retrying later");
+        }
+    }
+
+    /** Surveys now, and counts the records of the selected topics. */
+    public CompletableFuture<ListKeptRecordsResponse> list(TopicRequest request) {
+        TopicSelector selector = TopicSelection.selector(request.topics(), request.exclude());
+        return expiry.load().thenCompose(loaded -> survey.run()).thenCompose(found -> {
+            publish(found);
+            return counts.count(
+                            found.inventory().items().stream()
+                                    .filter(item -> selector.matches(item.topic()))
+                                    .toList(),
+                            found)
+                    .thenApply(items -> response(found, items));
+        });
+    }
+
+    /** The last survey, for views that poll. It does not wait for counts, so a new item has a bound at first. */
+    public CompletableFuture<ListKeptRecordsResponse> latest() {
+        CompletableFuture<?> surveyed = latest != null
+                ? completedFuture(null)
+                : expiry.load().thenCompose(loaded -> survey.run()).thenAccept(this::publish);
+        return surveyed.thenApply(done -> {
+            recount(latest);
+            return response(
+                    latest,
+                    latest.inventory().items().stream()
+                            .map(item -> item.with(counted.getOrDefault(item.id(), RecordCounts.bound(item, latest))))
+                            .toList());
+        });
+    }
+
+    private void recount(Survey.Result found) {
+        boolean all = mirror.executor().elapsedMs() >= recountAtMs;
+        List<Item> items = found.inventory().items().stream()
+                .filter(item -> all || !counted.containsKey(item.id()))
+                .toList();
+        if (counting || items.isEmpty()) {
+            return;
+        }
+        counting = true;
+        mirror.whenDone(counts.count(items, found), results -> {
+            counting = false;
+            if (all) {
+                counted.clear();
+                recountAtMs = mirror.executor().elapsedMs() + RECOUNT_MS;
+            }
+            results.forEach(item -> counted.put(item.id(), item.amount()));
+        });
+    }
+
+    private ListKeptRecordsResponse response(Survey.Result found, List<Item> items) {
+        return new ListKeptRecordsResponse((short) 0, null, expiry.rows(found.inventory(), items), found.gaps());
+    }
+
+    public Runnable command(Operation operation) {
+        return () -> mirror.whenDone(
+                new AcceptCommand(mirror, removals, counts, expiry, operation).run(),
+                done -> {
+                    operation.finish();
+                    mirror.whenDone(survey.run(), this::publish);
+                },
+                operation::fail);
+    }
+}

@@ -1,0 +1,138 @@
+package io.kagami.mirror.kept;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.log.core.BatchWalker;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.kept.core.Amount;
+import io.kagami.mirror.kept.core.Item;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.ports.SavedRanges.Located;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.sync.configs.AcceptancePreview;
+import io.kagami.mirror.sync.configs.core.DestinationConfigs;
+import io.kagami.mirror.sync.configs.core.RetentionRules;
+import io.kagami.mirror.sync.configs.core.SourcePolicy;
+import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.RecordBatches;
+import io.kagami.protocol.status.KeptItem;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * Replaces the bounds of a survey with counts, by reading the records. What is too large or too slow to read keeps its bound. Used on the mirror's loop
+ * only.
+ */
+record RecordCounts(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, LogItems logs) {
+    private static final long TIMEOUT_MS = 10_000;
+    private static final int ITEMS_IN_FLIGHT = 4;
+    private static final long FILE_BYTES_MAX = 64 << 20;
+
+    /** With these configs, a count includes exactly the records below the given offsets. */
+    private static final Map<String, String> NO_CLEANING = Map.of("cleanup.policy", "", "min.compaction.lag.ms", "0");
+
+    private record Read(long offset, long records, boolean exact, boolean ended) {}
+
+    /** It never fails. */
+    CompletableFuture<List<Item>> count(List<Item> items, Survey.Result survey) {
+        long deadlineMs = mirror.executor().elapsedMs() + TIMEOUT_MS;
+        Map<String, Amount> counted = new HashMap<>();
+        CompletableFuture<List<Void>> all = mirror.flow()
+                .each(
+                        items,
+                        ITEMS_IN_FLIGHT,
+                        item -> mirror.executor().elapsedMs() >= deadlineMs
+                                ? completedFuture(null)
+                                : Stages.accept(
+                                        mirror.flow().on(count(item, survey)),
+                                        amount -> counted.put(item.id(), amount),
+                                        failure -> {}));
+        return mirror.flow().within(TIMEOUT_MS, all, List.of()).thenApply(done -> items.stream()
+                .map(item -> item.with(counted.getOrDefault(item.id(), bound(item, survey))))
+                .toList());
+    }
+
+    /** An accepted config can remove more than the source has deleted so far. */
+    static Amount bound(Item item, Survey.Result survey) {
+        return item.cause() == KeptItem.Cause.CONFIG_HELD
+                ? LogItems.whole(survey.statuses().of(item.topic()))
+                : item.amount();
+    }
+
+    private CompletableFuture<Amount> count(Item item, Survey.Result survey) {
+        if (Item.isFile(item.id())) {
+            return count(survey.files().get(item.id()).range(), item.amount());
+        }
+        LocalTopic topic = mirror.cluster().topic(item.topic()).orElse(null);
+        List<PartitionStatus> parts = survey.statuses().of(item.topic());
+        if (topic == null || item.amount().records() < 0) {
+            return completedFuture(bound(item, survey));
+        }
+        return switch (item.cause()) {
+            case CONFIG_HELD, RECORDS_HELD ->
+                new AcceptancePreview(mirror, source, leaders, logs.configs())
+                        .removals(topic)
+                        .thenApply(count -> LogItems.whole(parts).part(count.records(), count.exact()));
+            case HELD_AFTER_FAILOVER -> {
+                DestinationConfigs current = logs.destination(topic.name());
+                Map<String, String> values = RetentionRules.cleaningValues(current);
+                values.replaceAll(SourcePolicy.onAcceptance(current)::getOrDefault);
+                yield leaders.countRemovals(offsets(parts.stream(), 0), values)
+                        .thenApply(count -> item.amount().part(count.records(), count.exact()));
+            }
+            case RETENTION_GAP ->
+                countAll(item, parts.stream().filter(LogItems::isHalted).toList());
+            default -> countAll(item, parts);
+        };
+    }
+
+    /** The count ends at an open transaction, so only the offsets bound a log that has one. */
+    private CompletableFuture<Amount> countAll(Item item, List<PartitionStatus> parts) {
+        return parts.stream().anyMatch(part -> part.openTransaction() >= 0)
+                ? completedFuture(item.amount())
+                : leaders.countRemovals(offsets(parts.stream(), Long.MAX_VALUE), NO_CLEANING)
+                        .thenApply(count -> new Amount(
+                                count.records(), count.exact(), item.amount().bytes()));
+    }
+
+    private static Map<MirrorPartition, Long> offsets(Stream<PartitionStatus> parts, long offset) {
+        Map<MirrorPartition, Long> offsets = new LinkedHashMap<>();
+        parts.forEach(part -> offsets.put(part.id(), offset));
+        return offsets;
+    }
+
+    private CompletableFuture<Amount> count(Located file, Amount bound) {
+        if (file.bytes() > FILE_BYTES_MAX) {
+            return completedFuture(bound);
+        }
+        return mirror.flow()
+                .iterate(new Read(file.fromOffset(), 0, true, false), Read::ended, read -> mirror.saved()
+                        .read(file.node(), file.path(), read.offset())
+                        .thenApply(batches -> add(read, batches)))
+                .thenApply(read -> new Amount(read.records(), read.exact(), file.bytes()));
+    }
+
+    /** The records of a transaction may have been aborted. */
+    private static Read add(Read read, ByteBuffer batches) {
+        Read sum = new Read(read.offset(), read.records(), read.exact(), true);
+        for (BatchView batch : RecordBatches.of(batches)) {
+            long records =
+                    batch.control() ? 0 : BatchWalker.walk(batch.bytes(), false).records();
+            sum = new Read(
+                    batch.lastOffset() + 1,
+                    sum.records() + records,
+                    sum.exact() && !batch.transactional() && batch.magic() >= 2,
+                    false);
+        }
+        return sum;
+    }
+}

@@ -1,0 +1,126 @@
+package io.kagami.mirror.kept;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.kept.core.Amount;
+import io.kagami.mirror.kept.core.FileRules;
+import io.kagami.mirror.kept.core.Item;
+import io.kagami.mirror.ports.LocalCluster;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LossLedger;
+import io.kagami.mirror.ports.LossLedger.FileEntry;
+import io.kagami.mirror.ports.SavedRanges;
+import io.kagami.mirror.ports.SavedRanges.Located;
+import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.status.KeptItem.Cause;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+
+/** Joins the salvage files of all nodes with their ledger entries, and removes them. Thread-safe; its stages complete on any thread. */
+record SavedFiles(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
+    /** Stands for the mirror of the files whose own is deleted or unknown. */
+    static final String NO_MIRROR = "";
+
+    record File(Located range, List<FileEntry> entries) {
+        Item item() {
+            List<Cause> causes = entries.stream()
+                    .map(each -> FileRules.causeOf(each.entry().kind()))
+                    .toList();
+            Cause cause = causes.isEmpty() ? Cause.UNRECORDED : Collections.max(causes);
+            boolean acknowledged = entries.stream().allMatch(FileEntry::acknowledged);
+            String id = Item.id(
+                    range.topic(),
+                    cause,
+                    range.node(),
+                    range.path(),
+                    range.topicId(),
+                    range.fromOffset(),
+                    range.toOffset(),
+                    entries.stream().map(FileEntry::id).toList());
+            boolean undoable = entries.stream()
+                    .anyMatch(each -> !each.acknowledged() && each.entry().kind() == LedgerEntry.Kind.UNREAD_DELETED);
+            return new Item(
+                    id,
+                    range.topic(),
+                    range.topicId(),
+                    cause,
+                    Amount.ofOffsets(Math.max(0, range.toOffset() - range.fromOffset()), range.bytes()),
+                    undoable,
+                    FileRules.mayExpire(cause, acknowledged),
+                    null,
+                    null);
+        }
+    }
+
+    /**
+     * @param byId by the IDs of their items
+     * @param gaps why files may be missing
+     */
+    record Listing(Map<String, File> byId, List<Notice> gaps) {
+        static Listing failed(String reason) {
+            return new Listing(Map.of(), List.of(StatusCode.KEPT_INCOMPLETE.of(reason)));
+        }
+    }
+
+    /** It never fails. */
+    CompletionStage<Listing> list(String mirror) {
+        return saved.list()
+                .thenCompose(found -> (found.ranges().isEmpty()
+                                ? completedFuture(List.<FileEntry>of())
+                                : ledger.entriesWithFiles())
+                        .thenApply(entries -> join(mirror, found, entries)))
+                .exceptionally(
+                        failure -> Listing.failed("the salvage files cannot be listed: " + Texts.reason(failure)));
+    }
+
+    private Listing join(String mirror, SavedRanges.Inventory found, List<FileEntry> entries) {
+        Map<List<?>, List<FileEntry>> byFile = entries.stream()
+                .collect(Collectors.groupingBy(each -> List.of(
+                        each.entry().salvaged().broker(),
+                        each.entry().salvaged().path())));
+        Set<String> mirrors = cluster.mirrorNames();
+        Map<String, File> files = new TreeMap<>();
+        for (Located range : found.ranges()) {
+            File file = new File(range, byFile.getOrDefault(List.of(range.node(), range.path()), List.of()));
+            if (owner(file, mirrors).equals(mirror)) {
+                files.put(file.item().id(), file);
+            }
+        }
+        return new Listing(
+                files,
+                found.silentNodes().stream()
+                        .map(node ->
+                                StatusCode.KEPT_INCOMPLETE.of("node " + node + " has not listed its salvage files"))
+                        .toList());
+    }
+
+    private String owner(File file, Set<String> mirrors) {
+        return file.entries().stream()
+                .map(each -> each.entry().mirror())
+                .filter(mirrors::contains)
+                .findFirst()
+                .or(() -> cluster.topic(file.range().topic()).map(LocalTopic::mirror))
+                .orElse(NO_MIRROR);
+    }
+
+    /** The entries are acknowledged first, so that no open entry names a file that is gone. */
+    CompletionStage<Void> remove(File file) {
+        CompletionStage<?> done = completedFuture(null);
+        for (FileEntry each : file.entries()) {
+            if (!each.acknowledged()) {
+                done = done.thenCompose(
+                        previous -> ledger.acknowledge(each.entry().mirror(), List.of(each.id())));
+            }
+        }
+        return done.thenCompose(
+                acknowledged -> saved.remove(file.range().node(), file.range().path()));
+    }
+}

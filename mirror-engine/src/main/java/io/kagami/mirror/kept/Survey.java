@@ -1,0 +1,184 @@
+package io.kagami.mirror.kept;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.role.TopicRole;
+import io.kagami.mirror.kept.LogItems.OnSource;
+import io.kagami.mirror.kept.core.Inventory;
+import io.kagami.mirror.kept.core.Item;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceConfigs;
+import io.kagami.mirror.source.SourceIdentity.Doubt;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+
+/** Asks the leaders, the nodes and the source what a mirror keeps. It reads no records, and changes nothing. Used on the mirror's loop only. */
+record Survey(
+        MirrorContext mirror,
+        SourceCluster source,
+        PartitionLeaders leaders,
+        LogItems logs,
+        SavedFiles files,
+        Predicate<String> inUndo) {
+    private static final long SOURCE_TIMEOUT_MS = 5_000;
+    private static final long FILES_TIMEOUT_MS = 15_000;
+
+    /** @param gaps why the inventory may be incomplete */
+    record Result(
+            Inventory inventory, Map<String, SavedFiles.File> files, StatusSnapshot statuses, List<Notice> gaps) {}
+
+    /** @param byTopic omits the topics about which the source has not responded */
+    private record SourceView(boolean responds, Map<String, OnSource> byTopic) {
+        static final SourceView SILENT = new SourceView(false, Map.of());
+
+        OnSource of(String topic) {
+            return byTopic.getOrDefault(topic, OnSource.UNKNOWN);
+        }
+    }
+
+    /** It never fails. */
+    CompletableFuture<Result> run() {
+        Flow flow = mirror.flow();
+        SavedFiles.Listing late = SavedFiles.Listing.failed("the ledger does not respond");
+        return flow.within(FILES_TIMEOUT_MS, flow.on(files.list(mirror.name())), late)
+                .thenCompose(listing -> {
+                    List<LocalTopic> topics = List.copyOf(mirror.cluster().topicsOf(mirror.name()));
+                    return leaders.statuses(
+                                    topics.stream().map(LocalTopic::name).toList())
+                            .thenCompose(statuses -> {
+                                List<String> asked = topics.stream()
+                                        .filter(topic -> logs.needsSource(topic, statuses.of(topic.name())))
+                                        .map(LocalTopic::name)
+                                        .toList();
+                                boolean skips = mirror.isFrozen()
+                                        || (asked.isEmpty() && listing.byId().isEmpty());
+                                return (skips
+                                                ? completedFuture(SourceView.SILENT)
+                                                : flow.within(SOURCE_TIMEOUT_MS, askSource(asked), SourceView.SILENT))
+                                        .thenApply(view -> result(topics, statuses, view, listing));
+                            });
+                });
+    }
+
+    /** A source that fails is reported by the items' obstacles, and its cause by describe. */
+    private CompletableFuture<SourceView> askSource(List<String> topics) {
+        SourceConfigs configs = logs.configs().sourceConfigs();
+        return Stages.branch(
+                source.metadata(topics),
+                metadata -> configs.read(topics.stream().filter(logs::isHeld).toList())
+                        .thenCompose(read -> source.identity().confirm(topics).thenApply(doubts -> {
+                            Set<String> existing = SourceCluster.userTopics(metadata);
+                            Map<String, OnSource> byTopic = new HashMap<>();
+                            for (String topic : topics) {
+                                Doubt doubt = doubts.get(topic);
+                                if (doubt != null && doubt.gone()) {
+                                    byTopic.put(topic, existing.contains(topic) ? OnSource.OTHER : OnSource.NOTHING);
+                                } else if (doubt == null
+                                        && (!logs.isHeld(topic)
+                                                || read.configs().containsKey(topic)
+                                                || configs.isDenied(topic))) {
+                                    byTopic.put(topic, OnSource.SAME);
+                                }
+                            }
+                            // A broker that has just started may not know any topic yet.
+                            return metadata.controllerId() < 0 || source.isWrongCluster()
+                                    ? SourceView.SILENT
+                                    : new SourceView(true, byTopic);
+                        })),
+                failure -> completedFuture(SourceView.SILENT));
+    }
+
+    private Result result(
+            List<LocalTopic> topics, StatusSnapshot statuses, SourceView view, SavedFiles.Listing listing) {
+        List<Item> items = new ArrayList<>();
+        Set<String> unknown = new TreeSet<>();
+        List<String> unreported = new ArrayList<>();
+        List<LocalTopic> mirrored =
+                topics.stream().filter(topic -> topic.role().isMirrored()).toList();
+        for (LocalTopic topic : topics) {
+            List<PartitionStatus> parts = statuses.of(topic.name());
+            // The statuses must be those of the topic as it is now.
+            boolean reported = mirror.cluster().topic(topic.name()).equals(Optional.of(topic))
+                    && parts.size() == topic.partitions()
+                    && parts.stream().allMatch(part -> part.log().isPresent());
+            boolean silent = !reported && (topic.role().isMirrored() || logs.isHeld(topic.name()));
+            if (silent) {
+                unreported.add(topic.name());
+            }
+            if (silent || (logs.needsSource(topic, parts) && view.of(topic.name()) == OnSource.UNKNOWN)) {
+                unknown.add(topic.name());
+            }
+            logs.of(topic, parts, view.of(topic.name()))
+                    .forEach(item -> items.add(item.restrict(
+                            true, true, reported ? null : "a partition's leader has not responded; check the nodes")));
+        }
+        listing.byId().values().forEach(file -> items.add(file.item()));
+        List<Notice> gaps = new ArrayList<>(listing.gaps());
+        if (!unreported.isEmpty()) {
+            gaps.add(StatusCode.KEPT_INCOMPLETE.of(
+                    "the leaders of these topics have not reported all partitions: " + Texts.some(unreported)));
+        }
+        long logBytes = mirrored.stream()
+                .flatMap(topic -> statuses.of(topic.name()).stream())
+                .flatMap(part -> part.log().stream())
+                .mapToLong(Position::sizeInBytes)
+                .sum();
+        Inventory inventory = new Inventory(
+                items.stream().map(this::restrict).toList(),
+                unknown,
+                listing.gaps().isEmpty(),
+                view.responds(),
+                mirrored.size(),
+                logBytes);
+        return new Result(inventory, listing.byId(), statuses, gaps);
+    }
+
+    /** An item expires only while its topic is plainly mirrored, or gone. */
+    private Item restrict(Item item) {
+        Optional<LocalTopic> local = mirror.cluster().topic(item.topic());
+        boolean plain = local.map(LocalTopic::role)
+                .map(role -> role.isMirroredBy(mirror.name())
+                        && role.isFetched()
+                        && !role.isForwarded()
+                        && role.refill() == TopicRole.Refill.NONE)
+                .orElse(true);
+        boolean mirrored = local.filter(topic -> topic.role().isMirroredBy(mirror.name())
+                        && topic.topicId().equals(item.topicId()))
+                .isPresent();
+        return item.restrict(
+                mirrored && !mirror.isFrozen(),
+                plain && !mirror.isFrozen(),
+                obstacle(item.topic()).orElse(null));
+    }
+
+    /** Why nothing of the topic may be removed at this moment. */
+    Optional<String> obstacle(String topic) {
+        if (mirror.isFrozen()) {
+            return Optional.of("the cluster is frozen");
+        } else if (inUndo.test(topic)) {
+            return Optional.of("an undo of the topic is running or unfinished; complete it first");
+        }
+        return mirror.cluster().operations().of(mirror.name()).stream()
+                        .anyMatch(operation -> operation.startsPushOf(topic))
+                ? Optional.of("a push of the topic is starting; wait for that operation")
+                : Optional.empty();
+    }
+}

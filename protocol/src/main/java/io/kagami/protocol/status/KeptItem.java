@@ -1,0 +1,107 @@
+package io.kagami.protocol.status;
+
+import io.kagami.protocol.Layout;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * What a cluster keeps of one topic for one cause, although the source no longer has it.
+ *
+ * @param ids identify its parts, such as files. An accept removes only the parts that it names, and a further mistake has a new ID.
+ * @param records what an accept removes; -1 if that is unknown
+ * @param exact false if {@code records} is only an upper bound
+ * @param bytes of one replica, or -1; an estimate for a part of a log
+ * @param expiresAtMs the earliest time at which a part expires, or -1
+ * @param detail the held changes, or null
+ * @param obstacle why an accept would be refused now, or null
+ */
+public record KeptItem(
+        String topic,
+        Cause cause,
+        List<String> ids,
+        long records,
+        boolean exact,
+        long bytes,
+        boolean undoable,
+        Expiry expiry,
+        long expiresAtMs,
+        @Layout.Nullable String detail,
+        @Layout.Nullable String obstacle) {
+    /** The names are published. */
+    public enum Cause {
+        DELETED("deleted on the source", "deletes the copy and its group offsets"),
+        RECREATED("recreated on the source", "deletes the copy and its group offsets, and mirrors the new topic"),
+        CONFIG_HELD("a config change would remove records", "applies the source's configs, which remove the records"),
+        /** The source has reverted its change, or the records could not be saved to a file. */
+        RECORDS_HELD("removed on the source", "removes the records"),
+        HELD_AFTER_FAILOVER("held since before the failover", "lets retention and compaction run again"),
+        RETENTION_GAP("halted at a retention gap", "removes the records before the gap, and resumes mirroring"),
+        UNREAD_DELETED("deleted before they were read"),
+        SOURCE_TRUNCATED("lost in an election on the source"),
+        /** By a restore, a recopy or a consistent failover. */
+        DISCARDED("truncated by a command"),
+        UNDONE("removed by an undo"),
+        TAIL("saved from the source"),
+        DAMAGE("damaged or invalid"),
+        UNRECORDED("saved without a ledger entry"),
+        UNKNOWN("kept by a later release", "removes the records");
+
+        private final String text;
+        private final String effect;
+
+        Cause(String text) {
+            this(text, "deletes the salvage files");
+        }
+
+        Cause(String text, String effect) {
+            this.text = text;
+            this.effect = effect;
+        }
+
+        public String text() {
+            return text;
+        }
+
+        /** What an accept does. */
+        public String effect() {
+            return effect;
+        }
+    }
+
+    /** The most urgent comes first. The names are published. */
+    public enum Expiry {
+        /** The warning before the expiry has begun. */
+        IMMINENT,
+        /** So much is affected at once that an operator must decide. */
+        STOPPED,
+        SCHEDULED,
+        /** {@code kept.exempt} matches the topic. */
+        EXEMPT,
+        /** The mirror has no {@code kept.retention.ms}, or such an item never expires. */
+        NEVER,
+        UNKNOWN
+    }
+
+    /** The number of records as people read it. */
+    public String recordsText() {
+        return records < 0 ? "?" : (exact ? "" : "up to ") + String.format(Locale.ROOT, "%,d", records);
+    }
+
+    public String untilText() {
+        return switch (expiry) {
+            case IMMINENT, SCHEDULED ->
+                Instant.ofEpochSecond(expiresAtMs / 1000).toString();
+            case STOPPED -> "accepted (expiry stopped)";
+            case EXEMPT -> "accepted (exempt)";
+            case NEVER, UNKNOWN -> "accepted";
+        };
+    }
+
+    /** Describes what an accept removes. */
+    public Notice toNotice() {
+        return StatusCode.KEPT_RECORDS
+                .of(cause.text(), recordsText(), cause.effect())
+                .with("kind", cause);
+    }
+}
