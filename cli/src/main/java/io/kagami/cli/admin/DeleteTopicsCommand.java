@@ -19,6 +19,7 @@ import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.Topic;
 import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.client.admin.TopicCalls;
+import io.kagami.protocol.status.SuggestedCommand;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -151,9 +152,8 @@ final class DeleteTopicsCommand extends AdminCommand {
                 }
                 if (!topic.partitions().stream().allMatch(partition -> "STOPPED".equals(partition.state()))) {
                     throw new Refused("Topic " + topic.topic() + " is mirrored by " + name + ", so nothing was deleted."
-                            + " If it was deleted or recreated on the source on purpose, "
-                            + accept(mirror.mirror(), topic.topic())
-                            + ". To delete only this copy, fail the topic over first.");
+                            + " To delete only this copy, fail the topic over first. If it was deleted or recreated on the source on purpose, run: "
+                            + accept(mirror.mirror(), topic.topic()));
                 }
                 stopped.put(topic.topic(), mirror.mirror());
             }
@@ -168,7 +168,8 @@ final class DeleteTopicsCommand extends AdminCommand {
     }
 
     private String accept(String mirror, String topic) {
-        return "use the accept command of mirror " + Printable.of(mirror) + " for " + topic;
+        return connection.suggest(new SuggestedCommand(
+                List.of("kagami", "mirrors", "accept"), List.of(mirror), List.of("--topics=" + topic)));
     }
 
     /** A topic is absent if one of its partitions does not report its offsets. */
@@ -221,8 +222,8 @@ final class DeleteTopicsCommand extends AdminCommand {
             if (deletion.mirror() != null) {
                 String topic = deletion.topic().name();
                 to.fit("Topic " + topic + " was mirrored by " + Printable.of(deletion.mirror())
-                                + ", and may have the only copy of records that the source lacks. Its salvage files stay. To remove them too, "
-                                + accept(deletion.mirror(), topic) + ".")
+                                + ", and may have the only copy of records that the source lacks. Its salvage files stay. To remove them too, run `"
+                                + accept(deletion.mirror(), topic) + "`.")
                         .forEach(to.out()::println);
             }
         }

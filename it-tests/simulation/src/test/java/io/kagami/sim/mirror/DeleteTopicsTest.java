@@ -24,7 +24,13 @@ class DeleteTopicsTest {
             world.applications.admin.createTopic("own", 2, 1, Map.of());
 
             assertThat(delete(world, "--topic own,t0 --yes").exitCode()).isOne();
-            assertThat(delete(world, "--topic t0 --dry-run").exitCode()).isOne();
+            CliResult refusal = delete(world, "--topic t0 --dry-run");
+            assertThat(refusal.exitCode()).isOne();
+            String[] suggested = refusal.err()
+                    .replaceAll("(?s).*: kagami (.*) --bootstrap-server.*", "$1")
+                    .split(" ", -1);
+            assertThat(suggested).containsExactly("mirrors", "accept", "m", "--topics=t0");
+            assertThat(world.operator.cli(suggested).exitCode()).isZero();
             assertThat(delete(world, "--topic own,__consumer_offsets").exitCode())
                     .isOne();
             ok(world.operator.stop("t0"));
