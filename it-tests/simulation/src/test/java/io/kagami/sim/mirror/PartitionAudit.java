@@ -82,6 +82,9 @@ final class PartitionAudit {
     /** The pushed records are truncated without a trace, and copied back. The push has its own audit of them. */
     private boolean handedOver;
 
+    /** What the stop of an undo has taken from the log so far. */
+    private final List<Stored> rewritten = new ArrayList<>();
+
     /** Of the last handover. It stays after the copy-back. */
     private long handoverOffset;
 
@@ -158,6 +161,7 @@ final class PartitionAudit {
                 releaseUnchecked = false;
                 if (topic.mirror() != null) {
                     checkReleased(now, state);
+                    checkRewritten(now.log());
                 }
             }
             readOnly = !writable;
@@ -367,7 +371,9 @@ final class PartitionAudit {
                     .toList();
             if (!gone.isEmpty()) {
                 visible.tailMap(gone.get(0).base()).clear();
-                if (!lostPower && !handedOver && topic.mirror() != null) {
+                if (topic.role().isStopping() && topic.role().lastStop().isUndo()) {
+                    rewritten.addAll(gone);
+                } else if (!lostPower && !handedOver && topic.mirror() != null) {
                     checkTruncation(
                             gone,
                             Math.max(
@@ -448,6 +454,26 @@ final class PartitionAudit {
                 gap || permitted || markersOnly || isBeyondCut(from),
                 Invariant.NO_UNASKED_TRUNCATION,
                 () -> "lost " + gone + " without permission");
+    }
+
+    /** An undo releases a log only when each batch that it has taken is back, or saved in a file. */
+    private void checkRewritten(ReplicaLog log) {
+        List<LedgerEntry> saved = auditor.stores().ledger(topic.id(), number).stream()
+                .filter(entry -> entry.kind() == LedgerEntry.Kind.UNDONE && entry.salvaged() != null)
+                .toList();
+        List<Stored> lost = rewritten.stream()
+                .filter(batch -> !batch.header().isControlBatch()
+                        && batch.next() > log.start()
+                        && !has(log, batch)
+                        && saved.stream()
+                                .noneMatch(entry ->
+                                        entry.firstOffset() < batch.next() && entry.lastOffset() >= batch.next() - 1))
+                .toList();
+        rewritten.clear();
+        require(
+                lost.isEmpty(),
+                Invariant.NO_UNASKED_TRUNCATION,
+                () -> "lost " + lost + " in an undo, which has saved " + saved);
     }
 
     private static boolean isReplaced(Stored batch, List<Stored> log) {

@@ -382,6 +382,8 @@ public final class MirrorLeader implements LeaderCalls {
                     && !(reason.is(StatusCode.TOPIC_RECREATED) && part.status().isDeletedOnSource());
             if (part.id().partition() >= firstPartition && part.phase() != Phase.STOPPED && !alreadyFailed) {
                 part.failed(Failure.permanent(reason));
+                // The source may no longer have what a power loss would take. A disk that fails takes the log offline.
+                mirror.local().force(part.id());
             }
         }
         return CompletableFuture.completedFuture(null);

@@ -11,6 +11,7 @@ import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.mirror.sync.covered.CoveredStore;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.mirror.undo.core.LogRewrite.Rewind;
+import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -100,7 +101,9 @@ record PastState(MirrorContext mirror, BackupPoints.Point point, Optional<PastCu
                         topic.topicId(),
                         topic.logs().stream().map(BackupPoints.Log::endOffset).toList()));
         CoveredStore covered = new CoveredStore(mirror);
-        covered.load(point.coveredRows());
+        Map<String, ByteBuffer> rows = new HashMap<>(point.coveredRows());
+        rows.replaceAll((row, value) -> value.duplicate());
+        covered.load(rows);
         return covered.offsetsWithin(topic(name).topicId(), ends);
     }
 

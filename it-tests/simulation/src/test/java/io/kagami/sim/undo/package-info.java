@@ -1,0 +1,2 @@
+/** Undoes mistakes on the source. */
+package io.kagami.sim.undo;
