@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class RoleRulesTest {
-    private static final Path MANUAL = Path.of("..", "docs", "overview.md");
+    private static final Path MANUAL = Path.of("..", "docs", "reference", "states.md");
     private static final String HEADER = "| Role | Runs | Changes nothing | Needs `--force` | Is refused |";
     private static final String MIRROR = "m";
     private static final Stop STOP = new Stop(MIRROR, false, false, false, Set.of());
