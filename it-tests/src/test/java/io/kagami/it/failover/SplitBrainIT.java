@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 @FullTier
 class SplitBrainIT {
     private static final List<String> STEPS =
-            new Guide("docs/mirror/failover-runbook.md").code("The source returns", "sh");
+            new Guide("docs/mirror/failover-problems.md").code("The source's records need a review", "sh");
     private static final String MIRROR = "prod";
     private static final String TOPIC = "orders";
     private static final Pattern NODE = Pattern.compile("On node (\\d+):");

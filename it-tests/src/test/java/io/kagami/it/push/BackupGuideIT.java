@@ -87,8 +87,11 @@ class BackupGuideIT {
         Eventually.succeeds(
                 SOON, () -> VisibleRecord.assertSame(orders(standby.bootstrap()), orders(kafka.bootstrap())));
 
+        onStandby("mirrors failover prod --topics orders");
+        Fill.get(standby.admin().deleteTopics(List.of(ORDERS)).all());
+
         try (KagamiProcess recovered = newNode("undo")) {
-            follow("Undo a mistake", recovered);
+            follow("Return a topic without the standby", recovered);
             VisibleRecord.assertSame(orders(recovered.bootstrap()), earlier);
             assertThat(salvaged(recovered)).isEqualTo(bad);
         }
@@ -96,6 +99,8 @@ class BackupGuideIT {
         assertThat(committed(admin)).isEqualTo(COMMITTED);
         assertThat(TopicConfigs.read(kafka.bootstrap(), TOPICS).values()).containsOnly(CONFIGS);
 
+        onStandby("mirrors start prod --topics orders");
+        onStandby("ledger --mirror prod --topics orders --acknowledge");
         write(kafka.bootstrap(), ORDERS, "after");
         mirror.assertStandby(TOPICS);
         Eventually.succeeds(SOON, () -> {
@@ -105,6 +110,10 @@ class BackupGuideIT {
         awaitPoint(standby.admin());
         drill();
         recoverAndTakeOver();
+    }
+
+    private void onStandby(String command) {
+        Guide.run("kagami " + command, standby.bootstrap());
     }
 
     private void drill() {
@@ -190,8 +199,6 @@ class BackupGuideIT {
         for (String line : GUIDE.code(section, "sh")) {
             if (line.startsWith("kagami server")) {
                 recovered.start();
-            } else if (line.equals("kafka-topics.sh --delete --topic orders --bootstrap-server standby:9092")) {
-                Fill.get(standby.admin().deleteTopics(List.of(ORDERS)).all());
             } else {
                 Guide.run(
                         line.replace(
@@ -203,8 +210,7 @@ class BackupGuideIT {
                                 .replace("mirror-secrets.key", keyFile.toString())
                                 .replace("2h ago", beforeMistake.toString())
                                 .replace("bucket take-over", "bucket take-over --yes")
-                                .replace("recovered:9092", recovered.bootstrap())
-                                .replace("standby:9092", standby.bootstrap()),
+                                .replace("recovered:9092", recovered.bootstrap()),
                         recovered.bootstrap());
             }
             write(kafka.bootstrap(), OTHER, "meanwhile");
