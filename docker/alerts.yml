@@ -1,4 +1,5 @@
 # Alert rules for Prometheus. Each job is one cluster. docs/reference/metrics.md describes the metrics.
+# An alert is critical only if somebody must act now: a failover would lose records, clients are failing, or a last copy is at risk.
 groups:
   - name: kagami
     rules:
@@ -24,12 +25,14 @@ groups:
           remedy: "Find the topics in kagami mirrors describe -- {{ $labels.mirror }}. Resume paused topics, and check the throttles and the bandwidth to the source."
 
       - alert: KagamiMirrorPartitionFailed
-        expr: sum by (job, mirror) (kagami_mirror_partitions{state="FAILED"}) > 0
+        expr: |
+          sum by (job, mirror) (kagami_mirror_partitions{state="FAILED"}
+            - ignoring (state) kagami_mirror_orphaned_failed_partitions or ignoring (state) kagami_mirror_partitions{state="FAILED"}) > 0
         for: 2m
         labels:
           severity: critical
         annotations:
-          summary: "Mirror {{ $labels.mirror }} has {{ $value }} FAILED partitions."
+          summary: "Mirror {{ $labels.mirror }} has {{ $value }} FAILED partitions, apart from those of deleted or recreated topics."
           remedy: "Read the cause in kagami mirrors describe --failed -- {{ $labels.mirror }}, and follow docs/operate/troubleshoot.md."
 
       - alert: KagamiConfigHeld
@@ -39,7 +42,7 @@ groups:
           severity: warning
         annotations:
           summary: "Mirror {{ $labels.mirror }} holds config changes of the source that would remove records."
-          remedy: "Follow docs/mirror/undo.md. The topics are in kagami mirrors describe -- {{ $labels.mirror }}."
+          remedy: "List them with kagami mirrors kept -- {{ $labels.mirror }}, which prints the commands that undo or accept the change."
 
       - alert: KagamiRecordsHeld
         expr: max by (job, mirror) (kagami_mirror_topics_with_held_records) > 0
@@ -48,16 +51,16 @@ groups:
           severity: warning
         annotations:
           summary: "Mirror {{ $labels.mirror }} may have the only copy of records in {{ $value }} topics."
-          remedy: "Follow docs/mirror/undo.md. The topics are in kagami mirrors describe -- {{ $labels.mirror }}."
+          remedy: "List them with kagami mirrors kept -- {{ $labels.mirror }}, which prints the commands that undo or accept the change."
 
       - alert: KagamiSourceTopicDeleted
         expr: sum by (job, mirror) (kagami_mirror_orphaned_partitions{reason="DELETED"}) > 0
         for: 1m
         labels:
-          severity: critical
+          severity: warning
         annotations:
           summary: "Mirror {{ $labels.mirror }} has the only copy of {{ $value }} partitions whose source topic was deleted."
-          remedy: "Follow docs/mirror/undo.md. The topics are in kagami mirrors describe -- {{ $labels.mirror }}."
+          remedy: "List them with kagami mirrors kept -- {{ $labels.mirror }}, which prints the commands that undo or accept the change."
 
       - alert: KagamiSourceTopicRecreated
         expr: sum by (job, mirror) (kagami_mirror_orphaned_partitions{reason="RECREATED"}) > 0
@@ -66,7 +69,24 @@ groups:
           severity: critical
         annotations:
           summary: "Mirror {{ $labels.mirror }} has the only copy of {{ $value }} partitions whose source topic was recreated."
-          remedy: "Follow docs/mirror/undo.md. The topics are in kagami mirrors describe -- {{ $labels.mirror }}."
+          remedy: "The new topics are not mirrored until you act. List them with kagami mirrors kept -- {{ $labels.mirror }}, which prints the commands that undo or accept the change."
+
+      - alert: KagamiKeptRecordsExpiring
+        expr: max by (job, mirror) (kagami_mirror_kept_items{expiry="IMMINENT"}) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} will delete kept records within a day, as kept.retention.ms asks."
+          remedy: "Review them with kagami mirrors kept -- {{ $labels.mirror }}. Do nothing if the changes were intended. Otherwise undo them, or add the topics to kept.exempt."
+
+      - alert: KagamiKeptExpiryStopped
+        expr: max by (job, mirror) (kagami_mirror_kept_items{expiry="STOPPED"}) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The source of mirror {{ $labels.mirror }} has removed so much at once that the kept records do not expire."
+          remedy: "List them with kagami mirrors kept -- {{ $labels.mirror }}, which prints the commands that undo or accept the change."
 
       - alert: KagamiMirrorStalled
         expr: sum by (job, mirror, reason) (kagami_mirror_stalled_partitions) > 0
@@ -111,10 +131,10 @@ groups:
       - alert: KagamiUnreadRecordsDeleted
         expr: sum by (job, mirror) (kagami_mirror_ledger_unacknowledged_entries{kind="UNREAD_DELETED"}) > 0
         labels:
-          severity: critical
+          severity: warning
         annotations:
           summary: "The source of mirror {{ $labels.mirror }} has deleted records that a group had not read, or records of a compacted topic."
-          remedy: "To bring them back, follow docs/mirror/undo.md. kagami ledger --mirror={{ $labels.mirror }} names the groups and the salvage files."
+          remedy: "List them with kagami mirrors kept -- {{ $labels.mirror }}, which prints the commands that undo or accept the change. kagami ledger --mirror={{ $labels.mirror }} names the groups."
 
       - alert: KagamiMirrorRetentionGap
         expr: |
@@ -155,7 +175,7 @@ groups:
         expr: max by (job) (kagami_frozen_writable_topics) > 0
         for: 5m
         labels:
-          severity: critical
+          severity: warning
         annotations:
           summary: "A frozen cluster has {{ $value }} writable topics without retention, compaction or backup."
           remedy: "If applications stay on it, run kagami bucket take-over. After a drill, stop it."
@@ -172,7 +192,7 @@ groups:
       - alert: KagamiPushFailed
         expr: sum by (job, mirror) (kagami_mirror_push_partitions{state="FAILED"}) > 0
         labels:
-          severity: critical
+          severity: warning
         annotations:
           summary: "The push of mirror {{ $labels.mirror }} has {{ $value }} FAILED partitions."
           remedy: "Read the cause in kagami mirrors describe --failed -- {{ $labels.mirror }}, and follow docs/operate/troubleshoot.md."
@@ -190,10 +210,19 @@ groups:
         expr: up{job=~"kagami.*"} == 0
         for: 1m
         labels:
-          severity: critical
+          severity: warning
         annotations:
           summary: "Node {{ $labels.instance }} cannot be scraped."
           remedy: "Read the server log and restart the node. If it runs, check metrics.listener and the network."
+
+      - alert: KagamiClusterDown
+        expr: max by (job) (up{job=~"kagami.*"}) == 0
+        for: 3m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No node of the cluster can be scraped, so it may be unable to mirror or fail over."
+          remedy: "Read the server logs and restart the nodes. If they run, check metrics.listener and the network."
 
       - alert: KagamiNoController
         expr: sum by (job) (kagami_active_controller) != 1
@@ -289,7 +318,7 @@ groups:
         expr: kagami_damaged_files > 0
         for: 1m
         labels:
-          severity: critical
+          severity: warning
         annotations:
           summary: "{{ $value }} damaged files on {{ $labels.instance }} cannot be rewritten."
           remedy: "/health/ready names the files. Check the disk, and then run kagami storage scrub."
@@ -307,7 +336,7 @@ groups:
         expr: min by (job) (kagami_backup_age_seconds) > max by (job) (2 * kagami_backup_interval_seconds + 60)
         for: 3m
         labels:
-          severity: critical
+          severity: warning
         annotations:
           summary: "The cluster has stored no complete point for {{ $value | humanizeDuration }}."
           remedy: "/health/ready on any broker names the cause. Mirroring and failovers are not affected."

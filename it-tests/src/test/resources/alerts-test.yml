@@ -59,6 +59,10 @@ tests:
           - {labels: '{alertname="KagamiMirrorPartitionFailed"}', value: 1}
           - {labels: '{alertname="KagamiDiskFull"}', value: 1}
       - expr: count by (alertname) (ALERTS{alertstate="firing"} unless ALERTS offset 1m)
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="KagamiClusterDown"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"} unless ALERTS offset 1m)
         eval_time: 7m
         exp_samples:
           - {labels: '{alertname="KagamiMirrorBehind"}', value: 1}
@@ -221,6 +225,29 @@ tests:
           - {labels: '{alertname="KagamiRecordsHeld"}', value: 1}
           - {labels: '{alertname="KagamiSourceTopicRecreated"}', value: 1}
       - {expr: ALERTS, eval_time: 4m, exp_samples: []}
+
+  - name: intended changes and a restart are not critical, but another failure beside them is
+    interval: 1m
+    input_series:
+      - {series: 'up{job="kagami", instance="a"}', values: 1x12}
+      - {series: 'up{job="kagami", instance="b"}', values: 0x5 1x6}
+      - {series: 'kagami_mirror_partitions{job="kagami", instance="a", mirror="m", state="FAILED"}', values: 3x5 4x6}
+      - {series: 'kagami_mirror_orphaned_failed_partitions{job="kagami", instance="a", mirror="m"}', values: 3x12}
+      - {series: 'kagami_mirror_orphaned_partitions{job="kagami", instance="a", mirror="m", reason="DELETED"}', values: 3x12}
+      - {series: 'kagami_mirror_kept_items{job="kagami", mirror="m", expiry="IMMINENT"}', values: 1x12}
+      - {series: 'kagami_mirror_kept_items{job="kagami", mirror="m", expiry="STOPPED"}', values: 1x12}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="KagamiNodeDown", severity="warning"}', value: 1}
+          - {labels: '{alertname="KagamiSourceTopicDeleted", severity="warning"}', value: 1}
+          - {labels: '{alertname="KagamiKeptRecordsExpiring", severity="warning"}', value: 1}
+          - {labels: '{alertname="KagamiKeptExpiryStopped", severity="warning"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="KagamiMirrorPartitionFailed"}', value: 1}
 
   - name: the bucket denies access for a while
     interval: 1m

@@ -615,7 +615,7 @@ class ScreensTest {
 
         assertThat(run(shell, "describe prod")).as(shell::err).isZero();
         assertFits(shell.out());
-        assertThat(shell.out().lines().filter(line -> line.endsWith("docs/mirror/undo.md")))
+        assertThat(shell.out().lines().filter(line -> line.endsWith("undo or accept it")))
                 .extracting(line -> line.substring(0, line.indexOf(':')))
                 .containsExactly("- gone", "- again", "- h1, h2, h3, h4");
         assertThat(shell.out())

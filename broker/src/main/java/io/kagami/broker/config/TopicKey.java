@@ -252,7 +252,7 @@ public enum TopicKey {
             null,
             null,
             bool(),
-            "Set by a mirror: the log start offset does not follow the source's until kagami mirrors recover with --accept-config."),
+            "Set by a mirror: the log start offset does not follow the source's until kagami mirrors accept."),
     MIRROR_COMPACTION_HELD(
             RetentionRules.COMPACTION_HELD,
             null,

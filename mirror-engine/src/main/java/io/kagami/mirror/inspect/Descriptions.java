@@ -37,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** Builds the response to describe. A number that is not known is -1, never 0. Used on the mirror's loop only. */
@@ -53,6 +54,7 @@ public final class Descriptions {
     private final Assessor assessor;
     private final Receipts receipts;
     private final Function<LocalTopic, Map<Integer, Long>> endsSinceStop;
+    private final Supplier<MirrorHealth.Kept> kept;
 
     /** @param endsSinceStop the source's end offsets, by partition, where they have changed since a topic's stop */
     public Descriptions(
@@ -60,7 +62,9 @@ public final class Descriptions {
             SourceCluster source,
             Assessor assessor,
             Receipts receipts,
-            Function<LocalTopic, Map<Integer, Long>> endsSinceStop) {
+            Function<LocalTopic, Map<Integer, Long>> endsSinceStop,
+            Supplier<MirrorHealth.Kept> kept) {
+        this.kept = kept;
         this.mirror = mirror;
         this.source = source;
         this.assessor = assessor;
@@ -90,7 +94,8 @@ public final class Descriptions {
                 losses,
                 offsetsAgeMs,
                 assessor.cuts().status(),
-                mirror.config().failover().status().orElse(null));
+                mirror.config().failover().status().orElse(null),
+                withPartitions ? kept.get() : null);
         List<MirrorTopicDescription> topics = mirror.cluster().topicsOf(mirror.name()).stream()
                 .sorted(Comparator.comparing(LocalTopic::name))
                 .map(topic -> topic(topic, statuses.of(topic.name()), withPartitions))

@@ -269,6 +269,9 @@ public final class StartPlan {
         }
         compareConfigs(started);
         checkReplicas(started);
+        if (mirror.config().kept().retentionMs() < 0 && !started.isEmpty()) {
+            add(Severity.WARNING, FindingKind.MIRROR_CONFIG, null, StatusCode.EXPIRY_RECOMMENDED.of());
+        }
         List<Integer> reachable = metadata.nodes().keySet().stream()
                 .filter(id -> !inspected.unreachable().containsKey(id))
                 .toList();

@@ -79,6 +79,11 @@ final class ExpiryTimer {
                 .toList());
     }
 
+    /** For a caller that only reads. It starts no load beside a write. */
+    CompletableFuture<Void> loaded() {
+        return countdowns == null ? load() : completedFuture(null);
+    }
+
     CompletableFuture<Void> load() {
         if (stored != null) {
             return completedFuture(null);
@@ -86,6 +91,9 @@ final class ExpiryTimer {
         return mirror.flow()
                 .on(mirror.failovers().load(mirror.name(), Table.KEPT))
                 .thenAccept(rows -> {
+                    if (stored != null) {
+                        return;
+                    }
                     stored = new TreeMap<>();
                     rows.forEach((id, row) -> stored.put(id, Countdown.decode(row)));
                     countdowns = countdowns == null ? new TreeMap<>(stored) : countdowns;

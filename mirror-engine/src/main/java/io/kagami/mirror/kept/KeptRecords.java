@@ -1,7 +1,5 @@
 package io.kagami.mirror.kept;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
-
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
@@ -21,13 +19,17 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.sync.configs.ConfigSync;
 import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.KeptItem;
+import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.MirrorOperation;
+import io.kagami.protocol.status.StatusCode;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,7 +40,7 @@ public final class KeptRecords {
     /** Each expiry is a stored operation, so one that keeps failing must not displace the others from the list of recent ones. */
     private static final int SURVEYS_AFTER_FAILURE = 10;
 
-    private static final long RECOUNT_MS = 600_000;
+    private static final long RECOUNT_MS = 3_600_000;
     private static final int ITEMS_PER_EXPIRY = 1_000;
 
     /** The work of other features on which an accept builds. */
@@ -118,8 +120,9 @@ public final class KeptRecords {
         }
         timer = null;
         mirror.whenDone(
-                expiry.load().thenCompose(loaded -> survey.run()).thenCompose(found -> expiry.advance(found.inventory())
-                        .thenApply(stored -> found)),
+                expiry.load()
+                        .thenCompose(loaded -> survey.run(latest == null ? SavedFiles.Entries.NONE : latest.entries()))
+                        .thenCompose(found -> expiry.advance(found.inventory()).thenApply(stored -> found)),
                 found -> {
                     publish(found);
                     expire(found.inventory());
@@ -136,6 +139,8 @@ public final class KeptRecords {
 
     private void publish(Survey.Result found) {
         latest = found;
+        counted.keySet()
+                .retainAll(found.inventory().items().stream().map(Item::id).collect(Collectors.toSet()));
         mirror.meters()
                 .kept()
                 .publish(expiry.rows(found.inventory(), found.inventory().items()));
@@ -184,30 +189,39 @@ public final class KeptRecords {
     /** Surveys now, and counts the records of the selected topics. */
     public CompletableFuture<ListKeptRecordsResponse> list(TopicRequest request) {
         TopicSelector selector = TopicSelection.selector(request.topics(), request.exclude());
-        return expiry.load().thenCompose(loaded -> survey.run()).thenCompose(found -> {
+        return expiry.loaded().thenCompose(loaded -> survey.run()).thenCompose(found -> {
             publish(found);
             return counts.count(
                             found.inventory().items().stream()
                                     .filter(item -> selector.matches(item.topic()))
                                     .toList(),
                             found)
-                    .thenApply(items -> response(found, items));
+                    .thenApply(items -> {
+                        items.forEach(item -> counted.put(item.id(), item.amount()));
+                        return new ListKeptRecordsResponse(
+                                (short) 0, null, expiry.rows(found.inventory(), items), found.gaps());
+                    });
         });
     }
 
-    /** The last survey, for views that poll. It does not wait for counts, so a new item has a bound at first. */
-    public CompletableFuture<ListKeptRecordsResponse> latest() {
-        CompletableFuture<?> surveyed = latest != null
-                ? completedFuture(null)
-                : expiry.load().thenCompose(loaded -> survey.run()).thenAccept(this::publish);
-        return surveyed.thenApply(done -> {
-            recount(latest);
-            return response(
-                    latest,
-                    latest.inventory().items().stream()
-                            .map(item -> item.with(counted.getOrDefault(item.id(), RecordCounts.bound(item, latest))))
-                            .toList());
-        });
+    /** The last survey, or null before the upgrade has finished. It does not wait for counts, so a new item has a bound at first. */
+    public MirrorHealth.Kept latest() {
+        if (!mirror.cluster().supports(Feature.KEPT_RECORDS)) {
+            return null;
+        }
+        if (latest == null) {
+            return new MirrorHealth.Kept(
+                    List.of(), List.of(StatusCode.KEPT_INCOMPLETE.of("the mirror's coordinator has just started")));
+        }
+        recount(latest);
+        List<Item> items = latest.inventory().items().stream()
+                .map(item -> item.with(counted.getOrDefault(item.id(), RecordCounts.bound(item, latest))))
+                .toList();
+        return new MirrorHealth.Kept(
+                expiry.rows(latest.inventory(), items).stream()
+                        .map(KeptItem::withoutIds)
+                        .toList(),
+                latest.gaps());
     }
 
     private void recount(Survey.Result found) {
@@ -222,15 +236,11 @@ public final class KeptRecords {
         mirror.whenDone(counts.count(items, found), results -> {
             counting = false;
             if (all) {
-                counted.clear();
+
                 recountAtMs = mirror.executor().elapsedMs() + RECOUNT_MS;
             }
             results.forEach(item -> counted.put(item.id(), item.amount()));
         });
-    }
-
-    private ListKeptRecordsResponse response(Survey.Result found, List<Item> items) {
-        return new ListKeptRecordsResponse((short) 0, null, expiry.rows(found.inventory(), items), found.gaps());
     }
 
     public Runnable command(Operation operation) {

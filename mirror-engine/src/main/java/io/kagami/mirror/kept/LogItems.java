@@ -74,9 +74,7 @@ record LogItems(MirrorContext mirror, ConfigSync configs) {
             return afterFailover(topic, parts).stream().toList();
         }
         Optional<SourceLoss> loss = loss(parts);
-        // The offsets of a topic can also decrease without a recreation.
-        if (loss.isPresent()
-                && (onSource != OnSource.SAME || parts.stream().anyMatch(PartitionStatus::isDeletedOnSource))) {
+        if (loss.isPresent()) {
             return List.of(copy(topic, parts, loss.get(), onSource));
         }
         boolean halted = parts.stream().anyMatch(LogItems::isHalted);
@@ -93,7 +91,12 @@ record LogItems(MirrorContext mirror, ConfigSync configs) {
     }
 
     private Item copy(LocalTopic topic, List<PartitionStatus> parts, SourceLoss loss, OnSource onSource) {
-        boolean recreated = onSource == OnSource.UNKNOWN ? loss == SourceLoss.RECREATED : onSource == OnSource.OTHER;
+        boolean gone = onSource == OnSource.NOTHING || onSource == OnSource.OTHER;
+        boolean recreated = gone ? onSource == OnSource.OTHER : loss == SourceLoss.RECREATED;
+        // A source whose offsets have decreased may have lost records without a recreation, so only an operator can
+        // decide.
+        boolean decreased = onSource == OnSource.SAME
+                && parts.stream().anyMatch(part -> hasError(part, StatusCode.SOURCE_OFFSET_DECREASED));
         Cause cause = recreated ? Cause.RECREATED : Cause.DELETED;
         String obstacle =
                 switch (onSource) {
@@ -101,7 +104,10 @@ record LogItems(MirrorContext mirror, ConfigSync configs) {
                         topic.isForwarded()
                                 ? "the topic forwards writes; end that with the forward command and --off"
                                 : null;
-                    case SAME -> "the source has the same topic again; resume mirroring with the recover command";
+                    case SAME ->
+                        decreased
+                                ? null
+                                : "the source has the same topic again; resume mirroring with the recover command";
                     case UNKNOWN -> SOURCE_SILENT;
                 };
         return new Item(
@@ -110,8 +116,8 @@ record LogItems(MirrorContext mirror, ConfigSync configs) {
                 topic.topicId(),
                 cause,
                 whole(parts),
-                onSource != OnSource.SAME,
-                true,
+                onSource != OnSource.SAME || decreased,
+                !decreased,
                 null,
                 obstacle);
     }

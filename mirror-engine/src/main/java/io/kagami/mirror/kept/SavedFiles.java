@@ -64,25 +64,49 @@ record SavedFiles(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
      * @param byId by the IDs of their items
      * @param gaps why files may be missing
      */
-    record Listing(Map<String, File> byId, List<Notice> gaps) {
+    record Listing(Map<String, File> byId, List<Notice> gaps, Entries entries) {
         static Listing failed(String reason) {
-            return new Listing(Map.of(), List.of(StatusCode.KEPT_INCOMPLETE.of(reason)));
+            return new Listing(Map.of(), List.of(StatusCode.KEPT_INCOMPLETE.of(reason)), Entries.NONE);
         }
+    }
+
+    /**
+     * The ledger's entries for a set of files. Reading them costs the whole ledger, so a periodic listing reuses them while the files stay the same.
+     *
+     * @param repeats the consecutive listings that have found these files again
+     */
+    record Entries(Set<Located> files, List<FileEntry> all, long repeats) {
+        static final Entries NONE = new Entries(Set.of(), List.of(), 0);
+
+        private static final int LISTINGS_PER_READ = 20;
     }
 
     /** It never fails. */
     CompletionStage<Listing> list(String mirror) {
+        return list(mirror, Entries.NONE);
+    }
+
+    CompletionStage<Listing> list(String mirror, Entries previous) {
         return saved.list()
-                .thenCompose(found -> (found.ranges().isEmpty()
-                                ? completedFuture(List.<FileEntry>of())
-                                : ledger.entriesWithFiles())
+                .thenCompose(found -> entries(Set.copyOf(found.ranges()), previous)
                         .thenApply(entries -> join(mirror, found, entries)))
                 .exceptionally(
                         failure -> Listing.failed("the salvage files cannot be listed: " + Texts.reason(failure)));
     }
 
-    private Listing join(String mirror, SavedRanges.Inventory found, List<FileEntry> entries) {
-        Map<List<?>, List<FileEntry>> byFile = entries.stream()
+    /** A file is written before its entry, so the first repeat reads the ledger too. */
+    private CompletionStage<Entries> entries(Set<Located> files, Entries previous) {
+        long repeats = files.equals(previous.files()) ? previous.repeats() + 1 : 0;
+        if (files.isEmpty()) {
+            return completedFuture(Entries.NONE);
+        }
+        return repeats > 1 && repeats % Entries.LISTINGS_PER_READ != 0
+                ? completedFuture(new Entries(files, previous.all(), repeats))
+                : ledger.entriesWithFiles().thenApply(all -> new Entries(files, all, repeats));
+    }
+
+    private Listing join(String mirror, SavedRanges.Inventory found, Entries entries) {
+        Map<List<?>, List<FileEntry>> byFile = entries.all().stream()
                 .collect(Collectors.groupingBy(each -> List.of(
                         each.entry().salvaged().broker(),
                         each.entry().salvaged().path())));
@@ -99,7 +123,8 @@ record SavedFiles(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
                 found.silentNodes().stream()
                         .map(node ->
                                 StatusCode.KEPT_INCOMPLETE.of("node " + node + " has not listed its salvage files"))
-                        .toList());
+                        .toList(),
+                entries);
     }
 
     private String owner(File file, Set<String> mirrors) {

@@ -43,7 +43,11 @@ record Survey(
 
     /** @param gaps why the inventory may be incomplete */
     record Result(
-            Inventory inventory, Map<String, SavedFiles.File> files, StatusSnapshot statuses, List<Notice> gaps) {}
+            Inventory inventory,
+            Map<String, SavedFiles.File> files,
+            StatusSnapshot statuses,
+            List<Notice> gaps,
+            SavedFiles.Entries entries) {}
 
     /** @param byTopic omits the topics about which the source has not responded */
     private record SourceView(boolean responds, Map<String, OnSource> byTopic) {
@@ -56,9 +60,14 @@ record Survey(
 
     /** It never fails. */
     CompletableFuture<Result> run() {
+        return run(SavedFiles.Entries.NONE);
+    }
+
+    /** Reuses the ledger entries of an earlier survey, if it can. Nothing may be removed by such a result. */
+    CompletableFuture<Result> run(SavedFiles.Entries previous) {
         Flow flow = mirror.flow();
         SavedFiles.Listing late = SavedFiles.Listing.failed("the ledger does not respond");
-        return flow.within(FILES_TIMEOUT_MS, flow.on(files.list(mirror.name())), late)
+        return flow.within(FILES_TIMEOUT_MS, flow.on(files.list(mirror.name(), previous)), late)
                 .thenCompose(listing -> {
                     List<LocalTopic> topics = List.copyOf(mirror.cluster().topicsOf(mirror.name()));
                     return leaders.statuses(
@@ -148,7 +157,7 @@ record Survey(
                 view.responds(),
                 mirrored.size(),
                 logBytes);
-        return new Result(inventory, listing.byId(), statuses, gaps);
+        return new Result(inventory, listing.byId(), statuses, gaps, listing.entries());
     }
 
     /** An item expires only while its topic is plainly mirrored, or gone. */

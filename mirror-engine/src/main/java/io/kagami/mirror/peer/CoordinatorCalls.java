@@ -54,11 +54,8 @@ public interface CoordinatorCalls {
 
     CompletionStage<MirrorDescription> describe(boolean withPartitions);
 
-    /** Finds and counts what the selected topics keep. Requires format version 10, as does the next. */
+    /** Finds and counts what the selected topics keep. Requires format version 10. */
     CompletionStage<ListKeptRecordsResponse> kept(TopicRequest topics);
-
-    /** The last periodic survey of what the mirror keeps. It is cheap enough to be polled. */
-    CompletionStage<ListKeptRecordsResponse> latestKept();
 
     /** Much cheaper than {@link #describe}, because each leader sends only its sum. */
     CompletionStage<TotalLag> lag();

@@ -35,7 +35,7 @@ public interface DeletionCheck {
                     deleted.lastOffset(),
                     mark,
                     file.map(Salvaged::bytes).orElse(-1L),
-                    cause + outcome + "; see docs/mirror/undo.md",
+                    cause + outcome + "; the mirrors undo command brings them back",
                     file.orElse(null));
         }
     }

@@ -83,6 +83,11 @@ public record KeptItem(
         UNKNOWN
     }
 
+    public KeptItem withoutIds() {
+        return new KeptItem(
+                topic, cause, List.of(), records, exact, bytes, undoable, expiry, expiresAtMs, detail, obstacle);
+    }
+
     /** The number of records as people read it. */
     public String recordsText() {
         return records < 0 ? "?" : (exact ? "" : "up to ") + String.format(Locale.ROOT, "%,d", records);

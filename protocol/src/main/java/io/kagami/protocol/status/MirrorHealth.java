@@ -15,6 +15,7 @@ import java.util.stream.Stream;
  * @param offsetsAgeMs of the oldest group offsets of the mirrored topics; -1 if it is unknown, null if none are synced
  * @param cut null if the mirror keeps none
  * @param failover null if the mirror stores none
+ * @param kept null unless the partitions were requested
  */
 public record MirrorHealth(
         Notice source,
@@ -23,9 +24,28 @@ public record MirrorHealth(
         @Tag(0) List<TopicLoss> losses,
         @Tag(1) Long offsetsAgeMs,
         @Tag(2) CutStatus cut,
-        @Tag(3) StoredFailover failover) {
+        @Tag(3) StoredFailover failover,
+        @Tag(4) Kept kept) {
+    /**
+     * The coordinator's last survey of what the mirror keeps. The items have no IDs.
+     *
+     * @param gaps why it may be incomplete
+     */
+    public record Kept(List<KeptItem> items, List<Notice> gaps) {}
+
     /** What a failover of one topic has lost, or would lose. */
     public record TopicLoss(String topic, FailoverLoss loss) {}
+
+    public MirrorHealth(
+            Notice source,
+            List<Notice> notes,
+            List<Notice> held,
+            List<TopicLoss> losses,
+            Long offsetsAgeMs,
+            CutStatus cut,
+            StoredFailover failover) {
+        this(source, notes, held, losses, offsetsAgeMs, cut, failover, null);
+    }
 
     public MirrorHealth(
             Notice source,

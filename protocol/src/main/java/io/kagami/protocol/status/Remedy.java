@@ -29,12 +29,15 @@ public enum Remedy {
                     "leaves them only in salvage files, or nowhere with salvage=false"),
             "recover NAME --topics TOPICS --from-scratch"),
     STOP_TOPIC(
-            "To bring it back, see docs/mirror/undo.md. Run `kagami mirrors failover NAME --topics TOPICS` to make it a regular, writable topic",
-            "failover NAME --topics TOPICS"),
-    REPLACE_TOPIC(
-            "The destination keeps its records; to bring them back, see docs/mirror/undo.md",
+            "If that was a mistake, run `kagami mirrors undo NAME --topics TOPICS`",
             new Destructive(
-                    "To mirror the new topic instead, stop and delete the destination topic and start it again",
+                    "If it was intended, run `kagami mirrors accept NAME --topics TOPICS`",
+                    "deletes the records and their group offsets"),
+            "kept NAME --topics TOPICS"),
+    REPLACE_TOPIC(
+            "The destination keeps its records. If that was a mistake, run `kagami mirrors undo NAME --topics TOPICS`",
+            new Destructive(
+                    "To mirror the new topic instead, run `kagami mirrors accept NAME --topics TOPICS`",
                     "loses all old records and group offsets"),
             "failover NAME --topics TOPICS"),
     CORRECT_ADDRESS(
@@ -65,10 +68,10 @@ public enum Remedy {
                             + " --entity-name {mirror} --add-config retention.gap.policy=continue` and then recover the topic",
                     "deletes all records before the gap")),
     DELETE_KEPT_RECORDS(
-            "To bring them back to the source, see docs/mirror/undo.md",
+            "If the source has deleted them by mistake, run `kagami mirrors undo {mirror} --topics {topic}`",
             new Destructive(
-                    "To continue at the source's log start offset instead, run `kagami mirrors recover {mirror} --topics {topic} --truncate-local`",
-                    "leaves them only in salvage files, or nowhere with salvage=false")),
+                    "To continue at the source's log start offset instead, run `kagami mirrors accept {mirror} --topics {topic}`",
+                    "deletes them")),
     UNSUPPORTED_SOURCE("A source that changes batch boundaries between fetches cannot be mirrored"),
     USE_FROZEN(
             "Reads, a failover and a push work",
@@ -252,7 +255,7 @@ public enum Remedy {
             "If their applications have moved here, keep them or push them",
             new Destructive("Otherwise restore them by name", "truncates all that was written since the failover")),
     NAME_TO_RECOVER(
-            "To bring them back to the source, see docs/mirror/undo.md",
+            "`kagami mirrors kept NAME` lists them, with the command that brings them back",
             new Destructive("Otherwise repeat the command with the topic's name", "can remove their only copy")),
     STOP_CONSUMERS("Stop them and wait for their session timeout, add them to groups.exclude, or use --force"),
     AWAIT_RESTORE(

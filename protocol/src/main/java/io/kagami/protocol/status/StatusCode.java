@@ -389,14 +389,14 @@ public enum StatusCode {
     CONFIG_HELD(
             DIFFERS,
             config(
-                    "held until it is undone (docs/mirror/undo.md), or `kagami mirrors recover {mirror} --topics {topic} --accept-config` deletes the held records: {change}")),
+                    "held until `kagami mirrors undo {mirror} --topics {topic}` reverses it, or `kagami mirrors accept {mirror} --topics {topic}` deletes the held records: {change}")),
     CONFIG_NOT_APPLIED(DIFFERS, config("held and not applied: {change}")),
     HELD_AFTER_STOP(
             DIFFERS,
             config(
                     "this cluster may have the only copy of records that the source has {removed}, so it suspends compaction and retention,"
                             + " and refuses DeleteRecords and configs that remove more;"
-                            + " see docs/mirror/undo.md, or end that protection with the topic config {config}")),
+                            + " `kagami mirrors accept NAME --topics TOPICS` ends that protection, as does the topic config {config}")),
     POLICY_SUSPENDED(
             DIFFERS,
             config("the source may have changed cleanup.policy to {policy}, which nobody has accepted,"
@@ -610,8 +610,7 @@ public enum StatusCode {
             "READ ACLs were not checked: the source did not report the principal's operations, which needs Kafka 2.3"),
     CONFIGS_WOULD_NOT_SYNC(DIFFERS, "its configs would not be synced", Remedy.ALLOW_DESCRIBE_CONFIGS),
     CONFIGS_NOT_RETURNED(DIFFERS, "the source did not return its configs"),
-    CONFIG_WOULD_BE_HELD(
-            DIFFERS, "would be held until a recover with --accept-config, because it deletes records: {change}"),
+    CONFIG_WOULD_BE_HELD(DIFFERS, "would be held until it is accepted, because it deletes records: {change}"),
     ACLS_WOULD_NOT_SYNC(
             DIFFERS,
             "ACLs would not be synced, and only super users could use the topics",

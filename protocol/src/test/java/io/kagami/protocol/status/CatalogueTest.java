@@ -205,7 +205,7 @@ class CatalogueTest {
     }
 
     @Test
-    void aMistakeOnTheSourceNamesTheGuideBeforeAnyCommandOrRemoval() {
+    void aMistakeOnTheSourceNamesItsUndoBeforeAnyOtherCommandOrRemoval() {
         assertThat(List.of(
                         StatusCode.TOPIC_DELETED,
                         StatusCode.TOPIC_RECREATED,
@@ -214,7 +214,7 @@ class CatalogueTest {
                         StatusCode.CONFIG_HELD,
                         StatusCode.RETENTION_GAP_HALTED,
                         StatusCode.RETENTION_GAP_KEPT))
-                .allSatisfy(code -> assertThat(REMOVAL.split(row(code), 2)[0].split("`kagami", 2)[0])
-                        .contains("docs/mirror/undo.md"));
+                .allSatisfy(code -> assertThat(REMOVAL.split(row(code), 2)[0].split("`kagami(?! mirrors undo)", 2)[0])
+                        .containsAnyOf("`kagami mirrors undo", "docs/mirror/undo.md"));
     }
 }

@@ -82,4 +82,13 @@ final class Figures {
         }
         return String.join(", ", names);
     }
+
+    static String bytes(long bytes) {
+        if (bytes < 1024) {
+            return bytes < 0 ? UNKNOWN : bytes + " B";
+        }
+        int power = (Long.SIZE - 1 - Long.numberOfLeadingZeros(bytes)) / 10;
+        return String.format(
+                Locale.ROOT, "%.1f %siB", (double) bytes / (1L << (10 * power)), "KMGTPE".charAt(power - 1));
+    }
 }

@@ -33,6 +33,7 @@ import java.util.stream.Stream;
  * @param loss of the topics that have not failed over
  * @param contactAgoMs since the source last reported an end offset, or -1
  * @param failedOver whether every topic has and none is pushed, so that the source is no longer needed
+ * @param kept null if it is unknown
  */
 record MirrorStatus(
         String name,
@@ -51,8 +52,8 @@ record MirrorStatus(
         List<LossSummary> losses,
         FailoverLoss loss,
         long contactAgoMs,
-        boolean failedOver) {
-
+        boolean failedOver,
+        MirrorHealth.Kept kept) {
     private static final Label UNKNOWN = new Label("Unknown", Severity.WARNING);
     private static final Label FROZEN = new Label("Frozen", Severity.WARNING);
 
@@ -79,7 +80,8 @@ record MirrorStatus(
                 List.of(),
                 FailoverLoss.UNKNOWN,
                 -1,
-                false);
+                false,
+                null);
     }
 
     /** @param outdated why the description is not current, or null if it is */
@@ -123,7 +125,8 @@ record MirrorStatus(
                         .filter(ms -> ms >= 0)
                         .min()
                         .orElse(-1),
-                failedOver);
+                failedOver,
+                mirror.health().kept());
     }
 
     /** A sync reports the result of its last round until the next one fails. */
@@ -136,6 +139,15 @@ record MirrorStatus(
     /** Whether the lag and the syncs of mirroring have nothing to show. */
     boolean onlyPushes() {
         return !pushes.isEmpty() && topics.stream().allMatch(TopicSummary::hasFailedOver);
+    }
+
+    /** The copy of a deleted topic is complete, so a failover would lose nothing of it. */
+    static Severity severity(TopicSummary topic) {
+        boolean deleted = !topic.failures().isEmpty()
+                && topic.failures().stream()
+                        .allMatch(partition ->
+                                partition.error() != null && partition.error().is(StatusCode.TOPIC_DELETED));
+        return deleted ? Severity.WARNING : Severity.of(topic.rank());
     }
 
     private static Label source(MirrorHealth health) {
@@ -163,7 +175,7 @@ record MirrorStatus(
             Lag records,
             List<String> notes) {
         Severity worst = Stream.concat(topics.stream(), pushes.stream())
-                .map(topic -> Severity.of(topic.rank()))
+                .map(MirrorStatus::severity)
                 .min(Comparator.naturalOrder())
                 .orElse(Severity.OK);
         if (worst == Severity.ERROR) {

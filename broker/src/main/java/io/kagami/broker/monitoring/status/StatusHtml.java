@@ -12,6 +12,8 @@ import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.FindingKind;
+import io.kagami.protocol.status.KeptItem;
+import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.NodeScrub;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Remedy;
@@ -37,6 +39,7 @@ final class StatusHtml {
     static final int TOPICS_MAX = 2_000;
     static final int FAILURES_MAX = 100;
     static final int FORWARDS_MAX = 200;
+    static final int KEPT_MAX = 200;
     static final int NOTES_MAX = 10;
 
     private static final String STYLE = resource("status.css");
@@ -165,6 +168,9 @@ final class StatusHtml {
             syncs(mirror.syncs());
         }
         notes(Severity.INACTIVE, mirror.differences());
+        if (mirror.kept() != null) {
+            kept(mirror.name(), mirror.kept());
+        }
         if (!mirror.failures().isEmpty()) {
             failures(mirror);
         }
@@ -254,6 +260,32 @@ final class StatusHtml {
         html.add("</p>\n");
     }
 
+    private void kept(String mirror, MirrorHealth.Kept kept) {
+        notes(Severity.INACTIVE, kept.gaps().stream().map(Notice::text).toList());
+        if (kept.items().isEmpty()) {
+            return;
+        }
+        html.add(
+                """
+        <h3>Kept, although the source no longer has them</h3><div class="scroll" id="kept-{}" tabindex="0"><table class="kept">
+        <thead><tr><th>Topic</th><th>Why</th><th>Records</th><th>Size</th><th>Until</th></tr></thead><tbody>
+        """,
+                mirror);
+        for (KeptItem item : kept.items().subList(0, Math.min(kept.items().size(), KEPT_MAX))) {
+            html.add(
+                    "<tr data-topic=\"{}\"><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>{}</td></tr>\n",
+                    item.topic(),
+                    item.topic(),
+                    item.cause().text(),
+                    item.recordsText(),
+                    Figures.bytes(item.bytes()),
+                    item.untilText());
+        }
+        String command = CommandText.of("kagami mirrors kept {mirror}", mirror);
+        endTable(kept.items().size() - KEPT_MAX, command);
+        html.add("<p>To undo or accept a change, begin with <code>{}</code></p>\n", command);
+    }
+
     private void failures(MirrorStatus mirror) {
         List<Failure> failures = mirror.failures();
         html.add(
@@ -299,7 +331,7 @@ final class StatusHtml {
                 mirror.name());
         for (TopicSummary topic : topics.subList(0, Math.min(topics.size(), TOPICS_MAX))) {
             html.add("<tr data-topic=\"{}\"><td>{}</td><td>", topic.name(), topic.name());
-            badge(new Label(Figures.states(topic), Severity.of(topic.rank())));
+            badge(new Label(Figures.states(topic), MirrorStatus.severity(topic)));
             html.add(
                     "</td><td>{}</td><td>{}</td><td>{}</td></tr>\n",
                     topic.partitions() == 0 ? Figures.UNKNOWN : Figures.count(topic.partitions()),

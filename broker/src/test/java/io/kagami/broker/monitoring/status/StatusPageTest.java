@@ -202,7 +202,7 @@ class StatusPageTest {
         assertThat(fresh())
                 .contains(
                         "kagami mirrors recover prod --topics coded --truncate-local",
-                        "kagami mirrors failover prod --topics deleted",
+                        "kagami mirrors kept prod --topics deleted",
                         "kagami mirrors recover prod --topics unlocated",
                         "kagami mirrors recover prod --topics older",
                         "kagami mirrors recover prod --topics newer",

@@ -57,7 +57,7 @@ record LastCopies(MirrorDescription mirror, List<TopicSummary> topics) {
     private static void rankMistake(Findings findings, StatusCode code, String what, Stream<String> concerned) {
         List<String> names = concerned.distinct().toList();
         if (!names.isEmpty()) {
-            findings.setUrgent(code.name(), TopicNotes.names(names) + ": " + what + "; see docs/mirror/undo.md");
+            findings.setUrgent(code.name(), TopicNotes.names(names) + ": " + what + "; undo or accept it");
         }
     }
 }

@@ -446,4 +446,30 @@ class ChangingTopicsTest {
             assertThat(world.committed("visible", LEDGER, 0)).isOne();
         });
     }
+
+    @Test
+    @Tag("full")
+    void anAcceptOfADeletedAndARecreatedTopicKeepsTheCut() {
+        simulate(1, 2, () -> {
+            List.of("t-deleted", "t-recreated").forEach(topic -> source.create(topic, 1));
+            start();
+            transfer("t-deleted");
+            source.log("t-recreated", 0).put(record("old"));
+            world.run(5_000);
+            source.delete("t-deleted");
+            source.delete("t-recreated");
+            source.create("t-recreated", 1);
+            world.run(130_000);
+            assertThat(Operator.ok(world.operator.accept("all")).topics()).hasSize(2);
+            for (int i = 0; i < 60; i++) {
+                assertRecent();
+                world.run(500);
+            }
+            transfer("t-recreated");
+            world.run(5_000);
+            failOver();
+            assertExact("t-recreated");
+            assertThat(world.topic("t-deleted")).isNull();
+        });
+    }
 }

@@ -1,11 +1,14 @@
 package io.kagami.sim.lifecycle;
 
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.kept.core.Item;
+import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.lifecycle.AdviceAudit.Preview;
@@ -106,6 +109,7 @@ final class TrustingOperator {
         switch (hint.advice()) {
             case DELETE_TOPIC -> replaceTopic(site, hint.topic(), depth - 1);
             case END_HOLD -> endHold(site, hint.topic());
+            case ACCEPT -> accept(site, hint.topic());
             case SALVAGE -> appendTail(site, hint.topic());
             default ->
                 run(
@@ -202,6 +206,37 @@ final class TrustingOperator {
                 Map.of(topic, Preview.EVERYTHING),
                 () -> world.mirror.applications.admin.deleteTopic(topic));
         run(site, Order.of(Command.START, topic), Map.of(), depth);
+    }
+
+    private void accept(Site site, String topic) {
+        Map<String, Preview> previews = new HashMap<>();
+        steps.take(site, "the accept of " + topic, previews, () -> {
+            ListKeptRecordsResponse kept = site.operator.kept(topic);
+            List<KeptItem> inLog = kept.items().stream()
+                    .filter(item -> !Item.isFile(item.ids().get(0)))
+                    .toList();
+            if (!inLog.isEmpty()) {
+                boolean deletes = inLog.stream()
+                        .anyMatch(item ->
+                                item.cause() == KeptItem.Cause.DELETED || item.cause() == KeptItem.Cause.RECREATED);
+                previews.put(
+                        topic,
+                        deletes
+                                ? Preview.EVERYTHING
+                                : new Preview(
+                                        inLog.stream()
+                                                .mapToLong(KeptItem::records)
+                                                .sum(),
+                                        false,
+                                        false,
+                                        false));
+                world.simulated.note(
+                        "RESULT",
+                        kept + ": "
+                                + site.operator.accept(
+                                        topic, new ListKeptRecordsResponse((short) 0, null, inLog, List.of())));
+            }
+        });
     }
 
     private void endHold(Site site, String topic) {

@@ -155,7 +155,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.operations = new Operations(mirror, term, this::command);
         this.undos = new Undos(mirror, source, peers, leaders, syncs, pushes, tails, operations::submit);
         this.kept = new KeptRecords(mirror, term, source, leaders, configs, new AcceptSteps());
-        this.descriptions = new Descriptions(mirror, source, assessor, receipts, tails::sourceEnds);
+        this.descriptions = new Descriptions(mirror, source, assessor, receipts, tails::sourceEnds, kept::latest);
     }
 
     public void begin(LagStore.Checkpoint storedLag, Map<String, ByteBuffer> coveredRows) {
@@ -335,11 +335,6 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     @Override
     public CompletionStage<ListKeptRecordsResponse> kept(TopicRequest topics) {
         return kept.list(topics);
-    }
-
-    @Override
-    public CompletionStage<ListKeptRecordsResponse> latestKept() {
-        return kept.latest();
     }
 
     @Override

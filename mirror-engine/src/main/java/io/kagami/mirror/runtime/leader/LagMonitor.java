@@ -6,6 +6,7 @@ import io.kagami.mirror.copy.fetch.SessionMeasurement;
 import io.kagami.mirror.copy.lag.core.Progress;
 import io.kagami.mirror.copy.lag.core.Stall;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.SourceLoss;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.meters.LagMeters;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -72,7 +73,9 @@ final class LagMonitor {
         idle.check(nowMs).forEach(this::wake);
         List<PartitionLifecycle> visited = List.copyOf(due);
         for (PartitionLifecycle part : visited) {
-            if (part.phase() == Phase.STOPPING || part.phase() == Phase.STOPPED) {
+            // A deleted topic has nothing to catch up with, and its age would hide the lag of the others.
+            boolean deleted = SourceLoss.of(part.state()).equals(Optional.of(SourceLoss.DELETED));
+            if (deleted || part.phase() == Phase.STOPPING || part.phase() == Phase.STOPPED) {
                 progress.remove(part);
                 due.remove(part);
                 continue;
