@@ -1,6 +1,11 @@
 package io.kagami.broker.mirror.api;
+import io.kagami.broker.network.Access;
+import org.apache.kafka.common.acl.AclOperation;
+import io.kagami.protocol.acl.AclResource;
+
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.metadata.Placement;
@@ -312,4 +317,24 @@ class MirrorHandlerTest {
                 .containsOnly(Errors.INVALID_REQUEST.code());
         assertThat(engine.operations).extracting(OperationRequest::timeoutMs).containsExactly(30_000L, 7L, 0L);
     }
+
+@Test
+void anAcceptNeedsTheRightToDeleteEachSelectedTopic() {
+Access onlyOrders = new Access() {
+@Override public boolean allows(AclOperation operation, AclResource type, String name) { return operation == AclOperation.DELETE && name.equals("orders"); }
+
+@Override public boolean check(AclOperation operation, AclResource type, String name) { return allows(operation, type, name); }
+
+@Override public boolean allowsWriteToAnyTopic() { return false; }
+};
+KeptHandler handler = new KeptHandler(cluster, engine, engine);
+MirrorTopicsRequest all = new MirrorTopicsRequest("m", List.of("all"), List.of("views"), List.of());
+Function<String, Short> refusal = id -> catchThrowableOfType(Refused.class, () -> handler.accept(all.withKeptIds(List.of("orders/DELETED/1", id)), onlyOrders)).errorCode();
+assertThat(refusal.apply("clicks/TAIL/1")).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+assertThat(refusal.apply("views/TAIL/1")).isEqualTo(Errors.INVALID_REQUEST.code());
+assertThat(refusal.apply("orders")).isEqualTo(Errors.INVALID_REQUEST.code());
+assertThat(engine.operations).isEmpty();
+handler.accept(all.withKeptIds(List.of("orders/DELETED/1")), onlyOrders).toCompletableFuture().join();
+assertThat(engine.operations).singleElement().extracting(OperationRequest::keptIds).isEqualTo(List.of("orders/DELETED/1"));
+}
 }

@@ -1,4 +1,6 @@
 package io.kagami.sim.mirror;
+import io.kagami.mirror.core.Phase;
+
 
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -138,6 +140,58 @@ class AcceptTest extends KeptScenarios {
     }
 
     @Test
+@Tag("full")
+void aLongerRetentionIsNoItemUntilItHaltsAPartition() {
+configs.put("topic.properties.exclude", "retention.ms");
+simulate(1, () -> {
+world.setTopicConfig("t1", "retention.ms", "-1");
+onSource("t1").trim(5);
+world.run(10_000);
+assertThat(kept()).isEmpty();
+ok(world.operator.pause("t1"));
+append("t1", 10);
+onSource("t1").trim(15);
+world.operator.resume("t1");
+awaitError("t1", StatusCode.RETENTION_GAP_KEPT);
+assertThat(assertKept("t1", Cause.RETENTION_GAP, 10).undoable()).isFalse();
+acceptAll();
+world.awaitEqual();
+});
+}
+
+@ParameterizedTest
+@ValueSource(ints = {0, 3, 30})
+@Tag("full")
+void aRecreatedTopicWithoutAnIdIsMirroredAnew(int records) {
+MirrorWorld.simulate(created -> {
+world = created;
+world.source.fetchVersion = 12;
+world.source.create("t1", 1, Uuid.ZERO_UUID);
+append("t1", 10);
+world.startMirror();
+world.awaitEqual();
+world.run(8_000);
+world.source.create("t1", 1, Uuid.ZERO_UUID);
+append("t1", records);
+world.awaitPhase("t1", Phase.FAILED);
+assertKept("t1", Cause.RECREATED, 10);
+acceptAll();
+world.awaitEqual();
+});
+}
+
+@Test
+@Tag("full")
+void aPausedCopyIsDeletedToo() {
+simulate(1, () -> {
+delete("t1");
+ok(world.operator.pause("t1"));
+assertKept("t1", Cause.DELETED, 10);
+acceptAll();
+});
+}
+
+@Test
     void onlyTheFilesOfThePreviewAreRemoved() {
         simulate(1, () -> {
             deleteUnread("t1", 4);
