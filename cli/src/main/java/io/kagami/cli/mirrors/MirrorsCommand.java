@@ -56,8 +56,23 @@ public final class MirrorsCommand implements Callable<Integer> {
             Map.entry("Watch", List.of("list", "describe", "check", "verify")),
             Map.entry("Switch", List.of("forward", "drain", "failover", "receipt")),
             Map.entry("Return", List.of("salvage", "restore", "push", "handover")),
-            Map.entry("Mistakes", List.of("kept", "undo", "accept")),
-            Map.entry("Manage", List.of("pause", "resume", "recover", "operations", "wait", "delete")));
+            Map.entry("Repair", List.of("kept", "undo", "accept", "recover")),
+            Map.entry("Manage", List.of("pause", "resume", "operations", "wait", "delete")));
+
+    /** For the subcommands that share a line. */
+    private static final Map<String, String> SHORT_SUMMARIES = Map.of(
+            "create",
+            "Create a mirror",
+            "apply",
+            "Configure mirrors from YAML",
+            "undo",
+            "Reverse a mistake",
+            "accept",
+            "Finish an intended change",
+            "operations",
+            "List recent operations",
+            "wait",
+            "Wait for an operation");
 
     /** The words that other tools use for a subcommand. */
     private static final Map<String, String> SYNONYMS = Map.of("stop", "failover", "status", "describe");
@@ -148,7 +163,7 @@ public final class MirrorsCommand implements Callable<Integer> {
         return new MirrorFlags(spec.commandLine(), this::action).help();
     }
 
-    /** One line for each subcommand, with its task in the first column. {@code resume} shares that of {@code pause}, so that the page fits a terminal. */
+    /** One line for each subcommand, with its task in the first column. Some share a line, so that the page fits a terminal. */
     public static String commandsByTask(CommandSpec mirrors) {
         StringBuilder text = new StringBuilder();
         for (Map.Entry<String, List<String>> task : TASKS) {
@@ -156,11 +171,12 @@ public final class MirrorsCommand implements Callable<Integer> {
             for (String name : task.getValue()) {
                 CommandLine subcommand = mirrors.subcommands().get(name);
                 if (subcommand != null) {
-                    String summary = subcommand.getCommandSpec().usageMessage().description()[0];
+                    String summary = SHORT_SUMMARIES.getOrDefault(
+                            name, subcommand.getCommandSpec().usageMessage().description()[0]);
                     String layout =
                             switch (name) {
-                                case "pause" -> "%-8s%-11s%s";
-                                case "resume" -> "%s  |  %s  %s%n";
+                                case "pause", "create", "undo", "operations" -> "%-8s%-11s%s";
+                                case "resume", "apply", "accept", "wait" -> "%s  |  %s  %s%n";
                                 default -> "%-8s%-11s%s%n";
                             };
                     text.append(layout.formatted(heading, name, summary.replaceFirst("\\.$", "")));

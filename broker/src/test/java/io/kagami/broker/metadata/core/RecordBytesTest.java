@@ -136,6 +136,7 @@ class RecordBytesTest {
         add(new TopicRecord.TopicCreated("t", A, List.of(1, 2), CONFIGS, null, Uuid.ZERO_UUID));
         add(".assigned", new TopicRecord.TopicCreated("t", A, List.of(1, 2), CONFIGS, "m", B, replicas));
         add(new TopicRecord.TopicDeleted(A));
+        add(new TopicRecord.MirrorTopicDeleted("m", 3, A, 7));
         for (boolean byMirror : List.of(false, true)) {
             add("." + byMirror, new TopicRecord.TopicGrown(A, 7, List.of(1, 2), byMirror));
             add(".assigned." + byMirror, new TopicRecord.TopicGrown(A, 7, List.of(1, 2), byMirror, replicas));

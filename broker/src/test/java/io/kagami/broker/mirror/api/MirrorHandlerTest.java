@@ -1,8 +1,4 @@
 package io.kagami.broker.mirror.api;
-import io.kagami.broker.network.Access;
-import org.apache.kafka.common.acl.AclOperation;
-import io.kagami.protocol.acl.AclResource;
-
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -12,6 +8,9 @@ import io.kagami.broker.metadata.Placement;
 import io.kagami.broker.metadata.RaftCluster;
 import io.kagami.broker.metadata.Releases;
 import io.kagami.broker.metadata.core.MirrorRecord.DesiredSet;
+import io.kagami.broker.metadata.core.Registration;
+import io.kagami.broker.metadata.core.ReplicationChange;
+import io.kagami.broker.network.Access;
 import io.kagami.broker.network.Session;
 import io.kagami.broker.network.api.Admissions;
 import io.kagami.broker.network.api.Repeats;
@@ -20,6 +19,7 @@ import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.OperationRequest;
@@ -46,6 +46,7 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.codec.PrivateMessages;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -61,6 +62,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
@@ -318,23 +320,53 @@ class MirrorHandlerTest {
         assertThat(engine.operations).extracting(OperationRequest::timeoutMs).containsExactly(30_000L, 7L, 0L);
     }
 
-@Test
-void anAcceptNeedsTheRightToDeleteEachSelectedTopic() {
-Access onlyOrders = new Access() {
-@Override public boolean allows(AclOperation operation, AclResource type, String name) { return operation == AclOperation.DELETE && name.equals("orders"); }
+    @Test
+    void anAcceptNeedsTheRightToDeleteEachSelectedTopic() {
+        Access onlyOrders = new Access() {
+            @Override
+            public boolean allows(AclOperation operation, AclResource type, String name) {
+                return operation == AclOperation.DELETE && name.equals("orders");
+            }
 
-@Override public boolean check(AclOperation operation, AclResource type, String name) { return allows(operation, type, name); }
+            @Override
+            public boolean check(AclOperation operation, AclResource type, String name) {
+                return allows(operation, type, name);
+            }
 
-@Override public boolean allowsWriteToAnyTopic() { return false; }
-};
-KeptHandler handler = new KeptHandler(cluster, engine, engine);
-MirrorTopicsRequest all = new MirrorTopicsRequest("m", List.of("all"), List.of("views"), List.of());
-Function<String, Short> refusal = id -> catchThrowableOfType(Refused.class, () -> handler.accept(all.withKeptIds(List.of("orders/DELETED/1", id)), onlyOrders)).errorCode();
-assertThat(refusal.apply("clicks/TAIL/1")).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
-assertThat(refusal.apply("views/TAIL/1")).isEqualTo(Errors.INVALID_REQUEST.code());
-assertThat(refusal.apply("orders")).isEqualTo(Errors.INVALID_REQUEST.code());
-assertThat(engine.operations).isEmpty();
-handler.accept(all.withKeptIds(List.of("orders/DELETED/1")), onlyOrders).toCompletableFuture().join();
-assertThat(engine.operations).singleElement().extracting(OperationRequest::keptIds).isEqualTo(List.of("orders/DELETED/1"));
-}
+            @Override
+            public boolean allowsWriteToAnyTopic() {
+                return false;
+            }
+        };
+        cluster.propose(new ReplicationChange.BrokerRegistered(
+                        new Registration(
+                                1,
+                                new Uuid(1, 1),
+                                true,
+                                Map.of(),
+                                null,
+                                1,
+                                false,
+                                Feature.KEPT_RECORDS.metadataVersion()),
+                        -1))
+                .toCompletableFuture()
+                .join();
+        KeptHandler handler = new KeptHandler(cluster, engine, engine);
+        MirrorTopicsRequest all = new MirrorTopicsRequest("m", List.of("all"), List.of("views"), List.of());
+        Function<String, Short> refusal = id -> catchThrowableOfType(
+                        Refused.class,
+                        () -> handler.accept(all.withKeptIds(List.of("orders/DELETED/1", id)), onlyOrders))
+                .errorCode();
+        assertThat(refusal.apply("clicks/TAIL/1")).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+        assertThat(refusal.apply("views/TAIL/1")).isEqualTo(Errors.INVALID_REQUEST.code());
+        assertThat(refusal.apply("orders")).isEqualTo(Errors.INVALID_REQUEST.code());
+        assertThat(engine.operations).isEmpty();
+        handler.accept(all.withKeptIds(List.of("orders/DELETED/1")), onlyOrders)
+                .toCompletableFuture()
+                .join();
+        assertThat(engine.operations)
+                .singleElement()
+                .extracting(OperationRequest::keptIds)
+                .isEqualTo(List.of("orders/DELETED/1"));
+    }
 }

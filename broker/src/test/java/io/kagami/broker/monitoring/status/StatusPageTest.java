@@ -1,7 +1,4 @@
 package io.kagami.broker.monitoring.status;
-import io.kagami.protocol.status.KeptItem;
-import io.kagami.protocol.status.MirrorHealth;
-
 
 import static io.kagami.broker.monitoring.status.Described.failed;
 import static io.kagami.broker.monitoring.status.Described.mirror;
@@ -20,7 +17,9 @@ import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.status.FindingKind;
+import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.Lag;
+import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.NodeScrub;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Remedy;
@@ -366,12 +365,35 @@ class StatusPageTest {
         assertThat(fresh()).contains("id=\"forwards-prod\"").doesNotContain(">moved<", ">not moved<");
     }
 
-@Test
-void theKeptRecordsAreListedWithWhatTheListLacks() {
-KeptItem item = new KeptItem("<orders>", KeptItem.Cause.DELETED, List.of(), 1000, false, 3 << 20, true, KeptItem.Expiry.SCHEDULED, 86_400_000, null, null);
-Notice gap = StatusCode.KEPT_INCOMPLETE.of("node 2 is down");
-MirrorHealth health = new MirrorHealth(StatusCode.CONNECTED.of(), List.of(), List.of(), List.of(), null, null, null, new MirrorHealth.Kept(List.of(item), List.of(gap)));
-description.complete(mirror(health, topic("clicks", "MIRRORING:0")));
-assertThat(fresh()).contains("<td>&lt;orders&gt;</td>", "<td>up to 1,000</td><td>3.0 MiB</td><td>1970-01-02T00:00:00Z</td>", gap.text());
-}
+    @Test
+    void theKeptRecordsAreListedWithWhatTheListLacks() {
+        KeptItem item = new KeptItem(
+                "<orders>",
+                KeptItem.Cause.DELETED,
+                List.of(),
+                1000,
+                false,
+                3 << 20,
+                true,
+                KeptItem.Expiry.SCHEDULED,
+                86_400_000,
+                null,
+                null);
+        Notice gap = StatusCode.KEPT_INCOMPLETE.of("node 2 is down");
+        MirrorHealth health = new MirrorHealth(
+                StatusCode.CONNECTED.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                null,
+                null,
+                null,
+                new MirrorHealth.Kept(List.of(item), List.of(gap)));
+        description = CompletableFuture.completedFuture(mirror(health, topic("clicks", "MIRRORING:0")));
+        assertThat(fresh())
+                .contains(
+                        "<td>&lt;orders&gt;</td>",
+                        "<td>up to 1,000</td><td>3.0 MiB</td><td>1970-01-02T00:00:00Z</td>",
+                        gap.text());
+    }
 }

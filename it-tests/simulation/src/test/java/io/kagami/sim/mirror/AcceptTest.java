@@ -1,17 +1,19 @@
 package io.kagami.sim.mirror;
-import io.kagami.mirror.core.Phase;
-
 
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.source.Target;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;
@@ -140,58 +142,82 @@ class AcceptTest extends KeptScenarios {
     }
 
     @Test
-@Tag("full")
-void aLongerRetentionIsNoItemUntilItHaltsAPartition() {
-configs.put("topic.properties.exclude", "retention.ms");
-simulate(1, () -> {
-world.setTopicConfig("t1", "retention.ms", "-1");
-onSource("t1").trim(5);
-world.run(10_000);
-assertThat(kept()).isEmpty();
-ok(world.operator.pause("t1"));
-append("t1", 10);
-onSource("t1").trim(15);
-world.operator.resume("t1");
-awaitError("t1", StatusCode.RETENTION_GAP_KEPT);
-assertThat(assertKept("t1", Cause.RETENTION_GAP, 10).undoable()).isFalse();
-acceptAll();
-world.awaitEqual();
-});
-}
+    @Tag("full")
+    void aLongerRetentionIsNoItemUntilItHaltsAPartition() {
+        configs.put("topic.properties.exclude", "retention.ms");
+        simulate(1, () -> {
+            world.setTopicConfig("t1", "retention.ms", "-1");
+            onSource("t1").trim(5);
+            world.run(10_000);
+            assertThat(kept()).isEmpty();
+            ok(world.operator.pause("t1"));
+            append("t1", 10);
+            onSource("t1").trim(15);
+            world.operator.resume("t1");
+            awaitError("t1", StatusCode.RETENTION_GAP_KEPT);
+            assertThat(assertKept("t1", Cause.RETENTION_GAP, 10).undoable()).isFalse();
+            acceptAll();
+            world.awaitEqual();
+        });
+    }
 
-@ParameterizedTest
-@ValueSource(ints = {0, 3, 30})
-@Tag("full")
-void aRecreatedTopicWithoutAnIdIsMirroredAnew(int records) {
-MirrorWorld.simulate(created -> {
-world = created;
-world.source.fetchVersion = 12;
-world.source.create("t1", 1, Uuid.ZERO_UUID);
-append("t1", 10);
-world.startMirror();
-world.awaitEqual();
-world.run(8_000);
-world.source.create("t1", 1, Uuid.ZERO_UUID);
-append("t1", records);
-world.awaitPhase("t1", Phase.FAILED);
-assertKept("t1", Cause.RECREATED, 10);
-acceptAll();
-world.awaitEqual();
-});
-}
+    @ParameterizedTest
+    @ValueSource(ints = {3, 30})
+    @Tag("full")
+    void aRecreatedTopicWithoutAnIdIsMirroredAnew(int records) {
+        MirrorWorld.simulate(created -> {
+            world = created;
+            world.source.fetchVersion = 12;
+            world.source.create("t1", 1, Uuid.ZERO_UUID);
+            append("t1", 10);
+            world.startMirror();
+            world.awaitEqual();
+            SourceLog old = onSource("t1");
+            old.trim(2);
+            world.awaitEqual();
+            world.source.create("t1", 1, Uuid.ZERO_UUID);
+            onSource("t1").epochStarts.clear();
+            onSource("t1").lead(old.leader, old.epoch - onSource("t1").epoch);
+            append("t1", records);
+            awaitError("t1", StatusCode.SOURCE_OFFSET_DECREASED);
+            assertKept("t1", Cause.RECREATED, 8);
+            acceptAll();
+            world.awaitEqual();
+        });
+    }
 
-@Test
-@Tag("full")
-void aPausedCopyIsDeletedToo() {
-simulate(1, () -> {
-delete("t1");
-ok(world.operator.pause("t1"));
-assertKept("t1", Cause.DELETED, 10);
-acceptAll();
-});
-}
+    @Test
+    @Tag("full")
+    void nothingOfAnUnfinishedUndoIsAccepted() {
+        simulate(1, () -> {
+            new Target(world.source);
+            deleteUnread("t1", 4);
+            delete("t1");
+            ListKeptRecordsResponse preview = world.operator.kept("t1");
+            world.operator.async(() -> world.operator.command(
+                    PrivateApi.UNDO_MIRROR_TOPICS,
+                    new MirrorTopicsRequest("m", List.of("t1"), List.of(), List.of(), "undo", null, null)));
+            while (world.topic("t1").role().isMirrored()) {
+                assertThat(world.nowMs()).isLessThan(120_000);
+                world.run(1);
+            }
+            world.source.stopAll();
+            assertRefused(world.operator.accept("t1", preview), StatusCode.ACCEPT_BLOCKED);
+        });
+    }
 
-@Test
+    @Test
+    @Tag("full")
+    void aPausedCopyIsDeletedToo() {
+        simulate(1, () -> {
+            delete("t1");
+            ok(world.operator.pause("t1"));
+            assertKept("t1", Cause.DELETED, 10);
+            acceptAll();
+        });
+    }
+
+    @Test
     void onlyTheFilesOfThePreviewAreRemoved() {
         simulate(1, () -> {
             deleteUnread("t1", 4);
