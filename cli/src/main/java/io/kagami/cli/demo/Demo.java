@@ -64,7 +64,7 @@ public final class Demo implements AutoCloseable {
      * @param nodes of the destination
      * @param roundTrip whether the topics then move to Kagami and back
      * @param disaster whether a bank and a consistent failover replace the sample data and the comparison
-     * @param undo whether a topic is then spoiled on Kafka, and recovered from a bucket
+     * @param undo whether a topic is then spoiled on Kafka, and returned to a point of the backup
      * @param stays whether both stay up after the check, so that there is something to try
      */
     public record Plan(
@@ -317,7 +317,7 @@ public final class Demo implements AutoCloseable {
         steps.print("");
         try (Wire from = connect(source);
                 Wire to = connect(kagami.bootstrap())) {
-            new Undo(plan, from, to, MIRROR, screen, steps).run(this::connect);
+            new Undo(plan, from, to, MIRROR, steps).run(kagami.bootstrap());
         } catch (Refused | DemoFailed e) {
             throw new DemoFailed(e.getMessage() + "\n" + kagami.logTails(), e);
         }

@@ -4,12 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kagami.cli.file.FileReason;
 import io.kagami.cli.view.Numbers;
-import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Groups;
 import io.kagami.cli.wire.Offsets;
 import io.kagami.cli.wire.Wire;
-import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.client.admin.TopicCalls;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import java.io.IOException;
@@ -20,17 +17,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * The demo after the sample data is mirrored: a topic is spoiled on Kafka, and its earlier state returns from the bucket.
+ * The demo after the sample data is mirrored: a topic is spoiled on Kafka, and {@code mirrors undo} returns it to a point of the backup.
  * Each step throws {@link DemoFailed} unless its result is the one that it prints. Blocks; for one thread.
  */
-record Undo(Demo.Plan plan, Wire kafka, Wire standby, String mirror, Screen screen, Steps steps) {
+record Undo(Demo.Plan plan, Wire kafka, Wire standby, String mirror, Steps steps) {
     private static final String TOPIC = "orders";
     private static final List<String> TOPICS = List.of(TOPIC);
     private static final TopicPartition SPOILED = new TopicPartition(TOPIC, 1);
@@ -58,18 +54,16 @@ record Undo(Demo.Plan plan, Wire kafka, Wire standby, String mirror, Screen scre
         return plan.dir().toAbsolutePath().resolve("kagami").resolve("bucket");
     }
 
-    void run(Function<String, Wire> connect) {
+    /** @param address of the standby */
+    void run(String address) {
         Map<TopicPartition, VisibleRecords> records = VisibleRecords.readAll(kafka, TOPICS);
         Map<TopicPartition, Long> offsets = committed(kafka);
         Instant before = awaitPoint();
         spoil();
-        try (KagamiNodes recovered = recover(before);
-                Wire frozen = connect.apply(recovered.bootstrap())) {
-            pushBack(frozen);
-        }
+        undo(before, address);
 
         steps.begin("Reading " + TOPIC + " from Kafka");
-        // The failover has ended each log with a control record, which consumers do not see.
+        // The undo has ended each log with a control record, which consumers do not see.
         records.replaceAll((partition, old) -> new VisibleRecords(old.count(), old.endOffset() + 1, old.digest()));
         VisibleRecords.requireEqual(records, VisibleRecords.readAll(kafka, TOPICS));
         if (!committed(kafka).equals(offsets)) {
@@ -77,16 +71,23 @@ record Undo(Demo.Plan plan, Wire kafka, Wire standby, String mirror, Screen scre
         }
         steps.done("Kafka has the earlier " + VisibleRecords.total(records) + " records, and group " + GROUP
                 + " is back at offset " + Numbers.count(offsets.get(SPOILED)));
-        replaceOnStandby(records);
+
+        steps.begin("Waiting for the standby");
+        awaitStandby();
+        VisibleRecords.requireEqual(records, VisibleRecords.readAll(standby, TOPICS));
+        steps.done("The standby has the same records, and mirrors " + TOPIC + " again");
     }
 
+    /** Returns a whole second at which the backup has the present state. */
     private Instant awaitPoint() {
         steps.begin("Backing up to the bucket");
         awaitStandby();
         long syncedMs = steps.nowMs() + COVERED_MS;
         await("a complete point", () -> newestPointMs() > syncedMs);
+        Instant time = Instant.ofEpochSecond(newestPointMs() / 1000 + 1);
+        await("the next second", () -> steps.nowMs() > time.toEpochMilli());
         steps.done("Backed up all topics and groups to a directory that serves as the bucket");
-        return Instant.ofEpochMilli(steps.nowMs());
+        return time;
     }
 
     private long newestPointMs() {
@@ -123,53 +124,21 @@ record Undo(Demo.Plan plan, Wire kafka, Wire standby, String mirror, Screen scre
         steps.done("The standby has mirrored the bad records and the reset");
     }
 
-    private KagamiNodes recover(Instant at) {
-        steps.begin("Recovering " + TOPIC + " from the bucket");
-        Path dir = bucket(plan).resolveSibling("recovered");
-        Path config = dir.resolve("recover.properties");
-        try {
-            Files.createDirectories(dir);
-            Files.write(config, List.of("log.dirs=" + dir.resolve("data"), "bucket.url=file:" + bucket(plan)));
-        } catch (IOException e) {
-            throw new DemoFailed("Cannot write " + config + ": " + FileReason.of(e), e);
-        }
+    private void undo(Instant to, String address) {
+        steps.begin("Undoing the mistake");
         plan.runTool(
-                "The recovery",
-                dir.resolve("recover.log"),
-                "bucket",
-                "recover",
-                "--config",
-                config.toString(),
-                "--at",
-                at.toString(),
+                "The undo",
+                bucket(plan).resolveSibling("undo.log"),
+                "mirrors",
+                "undo",
+                mirror,
                 "--topics",
-                TOPIC);
-        KagamiNodes recovered = KagamiNodes.start(plan.home(), dir, 1, Map.of());
-        steps.done("Recovered " + TOPIC + " from before the mistake into a second, frozen Kagami");
-        return recovered;
-    }
-
-    private void pushBack(Wire frozen) {
-        steps.begin("Pushing the recovered topic to Kafka");
-        MirrorRun run = new MirrorRun(frozen, mirror, screen, steps);
-        run.command("fail over", PrivateApi.STOP_MIRROR_TOPICS, TOPICS);
-        run.command("push", PrivateApi.PUSH_MIRROR_TOPICS, TOPICS, "recreate");
-        run.command("hand over", PrivateApi.HAND_OVER_MIRROR_TOPICS, TOPICS);
-        steps.done("Pushed it to Kafka in place of the spoiled topic, and handed it over");
-    }
-
-    /** The topic has a new ID on Kafka, so the standby keeps the spoiled one until that is deleted. Discovery then finds the new one. */
-    private void replaceOnStandby(Map<TopicPartition, VisibleRecords> records) {
-        steps.begin("Replacing the standby's copy");
-        new MirrorRun(standby, mirror, screen, steps)
-                .command("fail over", PrivateApi.STOP_MIRROR_TOPICS, TOPICS, "force");
-        standby.value(
-                standby.callAny(TopicCalls.delete(
-                        standby.metadata(TOPICS).topics().get(TOPIC).topicId(), WAIT_MS)),
-                "Cannot delete " + TOPIC + " on the standby");
-        awaitStandby();
-        VisibleRecords.requireEqual(records, VisibleRecords.readAll(standby, TOPICS));
-        steps.done("The standby kept running, and has copied " + TOPIC + " again");
+                TOPIC,
+                "--to",
+                to.toString(),
+                "--bootstrap-server",
+                address);
+        steps.done("Ran kagami mirrors undo " + mirror + " --topics " + TOPIC + " --to " + to);
     }
 
     private void awaitStandby() {

@@ -97,7 +97,7 @@ class DemoIT {
         assertIdentical(result);
         assertThat(result.out())
                 .containsSubsequence(
-                        "Spoiled orders", "earlier 30,000 records", "back at offset 9,000", "copied orders again");
+                        "Spoiled orders", "earlier 30,000 records", "back at offset 9,000", "mirrors orders again");
     }
 
     @Test
