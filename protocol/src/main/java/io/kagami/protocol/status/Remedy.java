@@ -62,7 +62,7 @@ public enum Remedy {
             "recover NAME --topics TOPICS"),
     RAISE_FETCH_LIMIT("Raise mirror.fetch.hard.max.bytes and restart the broker", "recover NAME --topics TOPICS"),
     ACCEPT_GAP(
-            "To keep the destination's records, see docs/mirror/undo.md",
+            "If the source has deleted records by mistake, run `kagami mirrors undo NAME --topics TOPICS`",
             new Destructive(
                     "To continue at the source's log start offset, run `kagami configs alter --entity-type cluster-mirrors"
                             + " --entity-name {mirror} --add-config retention.gap.policy=continue` and then recover the topic",
@@ -261,9 +261,9 @@ public enum Remedy {
     AWAIT_RESTORE(
             "It continues while the topic is mirrored: repeat the restore to wait for it, or fail over with --force"),
     DELETE_TOPIC(
-            "If the source topic was recreated by mistake, see docs/mirror/undo.md",
+            "If the source topic was recreated by mistake, fail back as in docs/mirror/failback.md",
             new Destructive(
-                    "To mirror the source topic instead, delete the destination topic first (kafka-topics --delete)",
+                    "To mirror the source topic instead, first delete the destination topic with `kagami topics delete`",
                     "loses all its records and group offsets")),
     RESTORE_PUSH_LEADER(
             "If the leader has changed, move the leadership back and recover the topic",
@@ -358,7 +358,7 @@ public enum Remedy {
     UNDO_TO_POINT("To undo bad records or a group reset, add --to with a time before the mistake"),
     UNDO_AGAIN("Fix the cause, then repeat the undo, which continues where it has ended"),
     SELECT_SHARING_TOPICS("Add them to --topics, or add --force if their transactions may become partial"),
-    RECOVER_POINT("See the exceptions in docs/mirror/undo.md"),
+    RECOVER_POINT("If you have a backup, return the topic from it as in docs/operate/backup.md"),
     FAIL_BACK("To return it to Kafka, see docs/mirror/failback.md"),
     START_NODE("Start that node, or accept the loss of its file, and repeat the undo"),
     CHOOSE_TRANSACTIONS(

@@ -1112,13 +1112,20 @@ public enum StatusCode {
     UNDO_STEP(DIFFERS, "step {number} of {steps}: {step}< ({detail})>"),
     UNDO_APPLICATIONS(
             DIFFERS, "stop the topic's producers< and all members of the groups {groups}>; the undo waits for that"),
-    UNDO_RESTORES(DIFFERS, "the topic {mistake} on the source; records that return at their offsets: {records}"),
-    UNDO_APPENDS(DIFFERS, "records that were written to the source since, and that follow at new offsets: {records}"),
+    UNDO_RESTORES(
+            DIFFERS, "the topic {mistake} on the source; records that return at their offsets: <{bound} >{records}"),
+    UNDO_APPENDS(
+            DIFFERS,
+            "records that were written to the source since, and that follow at new offsets: <{bound} >{records}"),
     UNDO_MOVES_PARTITIONS(
             DIFFERS,
             "the source's new topic has {source} partitions and the old one had {destination}, so appended keys may be in other partitions than before"),
     UNDO_TO_POINT(
-            DIFFERS, "the topic and its groups return to {time}; later records that leave it, and are kept: {records}"),
+            DIFFERS,
+            "the topic and its groups return to {time}; later records that leave it, and are kept: <{bound} >{records}"),
+    UNDO_WITHOUT_CUT(
+            TEARS,
+            "the point has no consistent cut, so transactions of that time can be partial, or be repeated by their applications"),
     UNDO_CONFIGS(DIFFERS, "the source's topic gets {configs}"),
     UNDO_REWINDS(REPEATS, "these groups move back, and read records again: {groups}"),
     UNDO_KEEPS_HISTORY(
@@ -1129,7 +1136,7 @@ public enum StatusCode {
     UNDONE(DIFFERS, "the source has the records and the group offsets; start the topic's applications there"),
     TAIL_APPENDED(
             DIFFERS,
-            "records of the source's tail that are appended to the topic: {records}<; skipped records of transactions: {skipped}>"),
+            "records of the source's tail that are appended to the topic: <{bound} >{records}<; skipped records of transactions: {skipped}>"),
     TAIL_HAS_TRANSACTIONS(
             DIFFERS,
             "the tail has transactions that applications may have computed again, so it was not appended",

@@ -215,6 +215,6 @@ class CatalogueTest {
                         StatusCode.RETENTION_GAP_HALTED,
                         StatusCode.RETENTION_GAP_KEPT))
                 .allSatisfy(code -> assertThat(REMOVAL.split(row(code), 2)[0].split("`kagami(?! mirrors undo)", 2)[0])
-                        .containsAnyOf("`kagami mirrors undo", "docs/mirror/undo.md"));
+                        .containsAnyOf("`kagami mirrors undo", "docs/mirror/undo.md", "docs/mirror/failback.md"));
     }
 }

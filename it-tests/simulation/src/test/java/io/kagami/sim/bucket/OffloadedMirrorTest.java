@@ -8,10 +8,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.broker.metadata.core.ObjectKey;
 import io.kagami.cli.CliAccess;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.Salvaged;
+import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.Seeds;
+import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.mirror.Operator.CliResult;
 import io.kagami.sim.runtime.Threshold;
 import io.kagami.sim.source.Target;
@@ -137,6 +140,27 @@ class OffloadedMirrorTest {
             int aborted = 4;
             assertThat(o.mirror.applications.countCommitted(new TopicPartition("recovered", 0)))
                     .isEqualTo(recordsBelow(42).size() - aborted);
+        });
+    }
+
+    @Test
+    @Tag("full")
+    void anAcceptRemovesThePinAndTheOffloadedCopy() {
+        simulate(1, o -> {
+            pinEverySalvage(o);
+            deleteUnread(o, 42);
+            awaitStart(o);
+            o.mirror.source.topics.remove(TOPIC);
+            o.mirror.awaitPhase(TOPIC, Phase.FAILED);
+            assertThat(pins(o)).hasSize(1);
+            assertThat(o.mirror.operator.kept("all").items())
+                    .extracting(KeptItem::cause)
+                    .containsExactly(KeptItem.Cause.DELETED, KeptItem.Cause.UNREAD_DELETED);
+            
+            Operator.ok(o.mirror.operator.accept("all"));
+            assertThat(pins(o)).isEmpty();
+            assertThat(o.mirror.operator.kept("all").items()).isEmpty();
+            assertThat(o.mirror.topic(TOPIC)).isNull();
         });
     }
 

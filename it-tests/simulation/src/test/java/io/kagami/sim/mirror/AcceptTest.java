@@ -190,15 +190,15 @@ class AcceptTest extends KeptScenarios {
     @Tag("full")
     void nothingOfAnUnfinishedUndoIsAccepted() {
         simulate(1, () -> {
-            new Target(world.source);
+            new Target(world.source);world.source.disconnectAll();
             deleteUnread("t1", 4);
             delete("t1");
             ListKeptRecordsResponse preview = world.operator.kept("t1");
-            world.operator.async(() -> world.operator.command(
+            var undo = world.operator.async(() -> world.operator.command(
                     PrivateApi.UNDO_MIRROR_TOPICS,
                     new MirrorTopicsRequest("m", List.of("t1"), List.of(), List.of(), "undo", null, null)));
             while (world.topic("t1").role().isMirrored()) {
-                assertThat(world.nowMs()).isLessThan(120_000);
+                assertThat(undo).isNotDone();
                 world.run(1);
             }
             world.source.stopAll();

@@ -312,6 +312,7 @@ record TargetApis(Source source, Target target, int self) {
                     error = Errors.OFFSET_OUT_OF_RANGE;
                 } else if (error == Errors.NONE) {
                     log.trim(row.offset() < 0 ? log.shown() : row.offset());
+                    log.trimEpochs();
                 }
                 results.partitions()
                         .add(new DeleteRecordsResponseData.DeleteRecordsPartitionResult()

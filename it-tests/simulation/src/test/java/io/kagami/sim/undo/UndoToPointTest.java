@@ -236,9 +236,10 @@ class UndoToPointTest {
             writeBadRecords(world);
             assertThat(value(world.undo(timeMs), StatusCode.UNDO_SHARES_TRANSACTIONS, "others"))
                     .isEqualTo("t1");
-            assertThat(ok(world.mirror.operator.command(PrivateApi.UNDO_MIRROR_TOPICS, world.request("t0,t1", timeMs)))
-                            .topics())
-                    .hasSize(2);
+            MirrorResponse both =
+                    ok(world.mirror.operator.command(PrivateApi.UNDO_MIRROR_TOPICS, world.request("t0,t1", timeMs)));
+            assertThat(both.topics()).hasSize(2);
+            assertThat(codes(both)).contains(StatusCode.UNDO_WITHOUT_CUT);
         });
     }
 

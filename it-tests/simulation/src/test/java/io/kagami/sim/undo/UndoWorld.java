@@ -57,30 +57,23 @@ final class UndoWorld extends TargetWorld {
         mirror.configs.put("groups.sync.interval.ms", "2000");
     }
 
-    static void simulate(int nodes, Consumer<UndoWorld> scenario) {
-        Seeds.forEach(
-                1,
-                seed -> World.run(seed, simulated -> scenario.accept(new UndoWorld(simulated, nodes, null, Map.of()))));
-    }
+    static UndoWorld create(World simulated, int nodes, boolean backup) {
+if (!backup) {
+return new UndoWorld(simulated, nodes, null, Map.of());
+}
+Map<String, String> settings = new TreeMap<>(SimBucket.settings(2_000, 600_000));
+settings.putAll(Map.of("log.local.retention.ms","1000","log.roll.ms","1000","log.retention.check.interval.ms","1000","remote.log.storage.system.enable","true"));
+simulated.scheduler().hooks().lower(Threshold.OBJECT_BYTES_MAX, 2_048);
+return new UndoWorld(simulated, nodes, new SimBucket(simulated), settings);
+}
+
+static void simulate(int nodes, Consumer<UndoWorld> scenario) {
+Seeds.forEach(1, seed -> World.run(seed, simulated -> scenario.accept(create(simulated, nodes, false))));
+}
 
     static void withBackup(int nodes, Consumer<UndoWorld> scenario) {
-        Map<String, String> settings = new TreeMap<>(SimBucket.settings(2_000, 600_000));
-        settings.putAll(Map.of(
-                "log.local.retention.ms",
-                "1000",
-                "log.roll.ms",
-                "1000",
-                "log.retention.check.interval.ms",
-                "1000",
-                "remote.log.storage.system.enable",
-                "true"));
-        Seeds.forEach(
-                1,
-                seed -> World.run(seed, simulated -> {
-                    simulated.scheduler().hooks().lower(Threshold.OBJECT_BYTES_MAX, 2_048);
-                    scenario.accept(new UndoWorld(simulated, nodes, new SimBucket(simulated), settings));
-                }));
-    }
+Seeds.forEach(1, seed -> World.run(seed, simulated -> scenario.accept(create(simulated, nodes, true))));
+}
 
     /** Each partition gets a committed and an aborted transaction, and 20 plain records. The group is in the middle. */
     void mirrorTopic(Map<String, String> configs) {
@@ -126,13 +119,12 @@ final class UndoWorld extends TargetWorld {
 
     /** By offset, what a read_committed consumer of the source gets. */
     NavigableMap<Long, SimpleRecord> onSource(int partition) {
-        return visible(
-                log(partition).history.values().stream()
-                        .filter(batch -> !batch.removed())
-                        .map(SourceLog.Batch::decode)
-                        .toList(),
-                log(partition).start);
-    }
+return onSource(log(partition));
+}
+
+static NavigableMap<Long, SimpleRecord> onSource(SourceLog log) {
+return visible(log.history.values().stream().filter(batch -> !batch.removed()).map(SourceLog.Batch::decode).toList(), log.start);
+}
 
     NavigableMap<Long, SimpleRecord> onKagami(int partition) {
         mirror.auditor.audit();
@@ -156,7 +148,7 @@ final class UndoWorld extends TargetWorld {
     Snapshot snapshot() {
         return new Snapshot(
                 IntStream.range(0, source.logs(TOPIC).size())
-                        .mapToObj(this::onSource)
+                        .mapToObj(partition -> onSource(partition))
                         .toList(),
                 IntStream.range(0, PARTITIONS)
                         .mapToObj(partition -> Optional.ofNullable(source.groups

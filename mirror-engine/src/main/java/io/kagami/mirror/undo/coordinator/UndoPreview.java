@@ -85,6 +85,11 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
                 notices.add(StatusCode.UNDO_MOVES_PARTITIONS.of(source.logs().size(), topic().partitions()));
             }
         }
+        if (review.past()
+                .filter(past -> past.transactional() && !past.isAtCut(topic().name()))
+                .isPresent()) {
+            notices.add(StatusCode.UNDO_WITHOUT_CUT.of());
+        }
         Map<String, String> configs = new TreeMap<>(context.target().changes(topic(), source));
         review.past().ifPresent(past -> configs.putAll(past.configChanges(topic().name())));
         if (!configs.isEmpty()) {

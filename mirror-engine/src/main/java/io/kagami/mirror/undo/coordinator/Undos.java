@@ -13,7 +13,6 @@ import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.operation.StoredRows;
 import io.kagami.mirror.operation.TopicResults;
-import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.FailoverStore.Table;
 import io.kagami.mirror.ports.LocalCluster;
@@ -21,7 +20,6 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.coordinator.Pushes;
 import io.kagami.mirror.push.coordinator.UndoTarget;
 import io.kagami.mirror.push.core.SavedTarget;
-import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.mirror.undo.core.LogRewrite;
 import io.kagami.mirror.undo.core.UndoPlan;
@@ -78,8 +76,6 @@ public final class Undos {
     /** @param submit begins or finds the operation of one step */
     public Undos(
             MirrorContext mirror,
-            SourceCluster source,
-            MirrorPeers peers,
             PartitionLeaders leaders,
             Syncs syncs,
             Pushes pushes,
