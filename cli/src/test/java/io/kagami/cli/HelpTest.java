@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,7 +51,12 @@ class HelpTest {
     }
 
     private static String[] arguments(String line) {
-        return line.strip().substring("kagami ".length()).replace("'", "").split(" +");
+        return Pattern.compile("(?:'[^']*'|\\S)+")
+                .matcher(line)
+                .results()
+                .skip(1)
+                .map(word -> word.group().replace("'", ""))
+                .toArray(String[]::new);
     }
 
     private static void assertAccepted(String example) {

@@ -20,6 +20,10 @@ public record LastPosition(long stopId, String mirror, int epoch, long endOffset
         return new LastPosition(stopId, mirror, epoch, endOffset, stoppedAtMs, offset);
     }
 
+    public LastPosition withoutEpoch() {
+        return new LastPosition(stopId, mirror, -1, endOffset, stoppedAtMs, startOffset);
+    }
+
     /** The records from the offset on are gone, so it cannot be above; of what epoch the last one is then, is not known. */
     public LastPosition lowered(long offset) {
         return offset >= endOffset ? this : new LastPosition(stopId, mirror, -1, offset, stoppedAtMs, startOffset);

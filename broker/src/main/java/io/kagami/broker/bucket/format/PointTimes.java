@@ -38,8 +38,8 @@ public record PointTimes(List<PointKey> earlier, boolean ignoresPoints) {
     }
 
     /**
-     * The points between a jump of the clock and the step that has taken it back. If they outnumber the later points, the step may be the error
-     * instead. Before the first point, the jump is taken for granted.
+     * The points between a jump of the clock and the step that has taken it back. If they outnumber the points from that step to the next such
+     * jump, the step may be the error instead. Before the first point, the jump is taken for granted.
      */
     private static Set<PointKey> aheadOfTime(List<PointKey> points) {
         Set<PointKey> ahead = new HashSet<>();
@@ -51,7 +51,12 @@ public record PointTimes(List<PointKey> earlier, boolean ignoresPoints) {
                         && points.get(start).timeMs() - points.get(start - 1).timeMs() < backMs) {
                     start--;
                 }
-                if (end - start <= points.size() - end) {
+                int next = end + 1;
+                while (next < points.size()
+                        && points.get(next).timeMs() - points.get(next - 1).timeMs() < backMs) {
+                    next++;
+                }
+                if (end - start <= next - end) {
                     ahead.addAll(points.subList(start, end));
                 }
             }

@@ -134,7 +134,7 @@ public final class CommandTable {
             case FORWARD_MIRROR_TOPICS ->
                 watched(onMirror(ALTER), "mirror.forward", on(MirrorTopicsRequest.class, to.mirrors::forward));
             case SALVAGE_MIRROR_TOPICS ->
-                watched(onMirror(ALTER), "mirror.salvage", on(MirrorTopicsRequest.class, to.mirrors::salvage));
+                watched(onMirror(ALTER), "mirror.salvage", withAccess(MirrorTopicsRequest.class, to.mirrors::salvage));
             case PAUSE_MIRROR_TOPICS ->
                 watched(onMirror(ALTER), "mirror.pause", on(MirrorTopicsRequest.class, to.mirrors::pause));
             case RESUME_MIRROR_TOPICS ->

@@ -17,9 +17,7 @@ import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.TopicResult;
-import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -97,14 +95,7 @@ record KeptHandler(Cluster cluster, MirrorEngine engine, Coordinators coordinato
     private CompletionStage<MirrorResponse> run(String mirror, String id, List<String> keptIds, Access access) {
         List<String> topics =
                 keptIds.stream().map(Item::topicOf).distinct().sorted().toList();
-        for (String topic : topics) {
-            if (!access.check(AclOperation.DELETE, AclResource.TOPIC, topic)) {
-                throw new Refused(
-                        Errors.TOPIC_AUTHORIZATION_FAILED.code(),
-                        "This command needs DELETE on topic " + Printable.of(topic)
-                                + ", so nothing was changed. Add that ACL, or exclude the topic.");
-            }
-        }
+        topics.forEach(topic -> TopicRights.require(access, topic, AclOperation.DELETE));
         return mirror.isEmpty()
                 ? engine.removeUnownedFiles(keptIds)
                         .thenApply(results -> new MirrorResponse((short) 0, null, results, List.of()))

@@ -22,9 +22,11 @@ import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.failover.core.Drain;
 import io.kagami.mirror.failover.core.FailoverChoice;
 import io.kagami.mirror.failover.core.OffsetGap;
+import io.kagami.mirror.operation.TopicSelection;
 import io.kagami.mirror.peer.Coordinators;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.status.Findings;
@@ -154,7 +156,7 @@ public final class MirrorHandler {
                         response -> permits.contains(Permit.OFF) ? response : warnOfImport(request.mirror(), response));
     }
 
-    CompletionStage<MirrorResponse> salvage(MirrorTopicsRequest request) {
+    CompletionStage<MirrorResponse> salvage(MirrorTopicsRequest request, Access access) {
         Set<Permit> permits = validate(
                 PrivateApi.SALVAGE_MIRROR_TOPICS,
                 request,
@@ -172,6 +174,12 @@ public final class MirrorHandler {
             throw new Refused(
                     Errors.UNSUPPORTED_VERSION.code(),
                     "A salvage needs the same release on every node. Finish the upgrade first.");
+        }
+        if (permits.contains(Permit.APPEND)) {
+            TopicSelector selector = TopicSelection.selector(request.topics(), request.exclude());
+            cluster.image().topicsOf(request.mirror()).keySet().stream()
+                    .filter(topic -> request.topics().contains(topic) || selector.matches(topic))
+                    .forEach(topic -> TopicRights.require(access, topic, AclOperation.WRITE));
         }
         TopicRequest topics = new TopicRequest(request.topics(), request.exclude(), permits);
         return sorted(coordinators.atCoordinator(request.mirror(), coordinator -> coordinator.salvage(topics)));

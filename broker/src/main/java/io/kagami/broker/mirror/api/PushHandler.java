@@ -96,8 +96,8 @@ public final class PushHandler {
                                     .toList();
                             List<String> names = repeated ? List.of() : select(request, visible, "mirrored");
                             requireSameTopics(request, image, id);
-                            names.forEach(name -> List.of(AclOperation.READ, AclOperation.ALTER)
-                                    .forEach(operation -> authorize(name, access, operation)));
+                            names.forEach(name -> authorize(
+                                    name, access, AclOperation.READ, AclOperation.ALTER, AclOperation.DELETE));
                             Set<String> words = Set.copyOf(request.topics());
                             TopicRequest selection = new TopicRequest(
                                     names,
@@ -226,13 +226,8 @@ public final class PushHandler {
         return List.copyOf(names);
     }
 
-    private static void authorize(String topic, Access access, AclOperation needed) {
-        if (!access.check(needed, AclResource.TOPIC, topic)) {
-            throw new Refused(
-                    Errors.TOPIC_AUTHORIZATION_FAILED.code(),
-                    "This command needs " + needed + " on topic " + topic
-                            + ", so nothing was changed. Add that ACL, or exclude the topic.");
-        }
+    private static void authorize(String topic, Access access, AclOperation... needed) {
+        TopicRights.require(access, topic, needed);
         MirrorHandler.require(
                 !OwnTopics.contains(topic),
                 "Topic '" + topic + "' is internal and cannot be pushed. A handover commits the group offsets.");

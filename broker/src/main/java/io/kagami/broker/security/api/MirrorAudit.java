@@ -196,6 +196,9 @@ public final class MirrorAudit implements Handler {
         List<String> options =
                 command.allOptions().stream().distinct().limit(OPTIONS_MAX).toList();
         details.putAll(Map.of("topics", topics, "options", options));
+        if (command.toTimeMs() != null) {
+            details.put("toTimeMs", command.toTimeMs());
+        }
         int omitted =
                 outcome.topics().size() - results.size() + command.allOptions().size() - options.size();
         if (omitted > 0) {

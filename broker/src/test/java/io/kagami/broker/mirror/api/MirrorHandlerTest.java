@@ -191,6 +191,33 @@ class MirrorHandlerTest {
                 .body();
     }
 
+    private void register(Feature feature) {
+        cluster.propose(new ReplicationChange.BrokerRegistered(
+                        new Registration(1, new Uuid(1, 1), true, Map.of(), null, 1, false, feature.metadataVersion()),
+                        -1))
+                .toCompletableFuture()
+                .join();
+    }
+
+    private static Access granting(String topic, AclOperation... operations) {
+        return new Access() {
+            @Override
+            public boolean allows(AclOperation operation, AclResource type, String name) {
+                return List.of(operations).contains(operation) && name.equals(topic);
+            }
+
+            @Override
+            public boolean check(AclOperation operation, AclResource type, String name) {
+                return allows(operation, type, name);
+            }
+
+            @Override
+            public boolean allowsWriteToAnyTopic() {
+                return false;
+            }
+        };
+    }
+
     private MirrorResponse create(String name, Map<String, String> configs) {
         return (MirrorResponse) ask(PrivateApi.CREATE_CLUSTER_MIRROR, new CreateClusterMirrorRequest(name, configs));
     }
@@ -322,35 +349,8 @@ class MirrorHandlerTest {
 
     @Test
     void anAcceptNeedsTheRightToDeleteEachSelectedTopic() {
-        Access onlyOrders = new Access() {
-            @Override
-            public boolean allows(AclOperation operation, AclResource type, String name) {
-                return operation == AclOperation.DELETE && name.equals("orders");
-            }
-
-            @Override
-            public boolean check(AclOperation operation, AclResource type, String name) {
-                return allows(operation, type, name);
-            }
-
-            @Override
-            public boolean allowsWriteToAnyTopic() {
-                return false;
-            }
-        };
-        cluster.propose(new ReplicationChange.BrokerRegistered(
-                        new Registration(
-                                1,
-                                new Uuid(1, 1),
-                                true,
-                                Map.of(),
-                                null,
-                                1,
-                                false,
-                                Feature.KEPT_RECORDS.metadataVersion()),
-                        -1))
-                .toCompletableFuture()
-                .join();
+        Access onlyOrders = granting("orders", AclOperation.DELETE);
+        register(Feature.KEPT_RECORDS);
         KeptHandler handler = new KeptHandler(cluster, engine, engine);
         MirrorTopicsRequest all = new MirrorTopicsRequest("m", List.of("all"), List.of("views"), List.of());
         Function<String, Short> refusal = id -> catchThrowableOfType(
@@ -368,5 +368,42 @@ class MirrorHandlerTest {
                 .singleElement()
                 .extracting(OperationRequest::keptIds)
                 .isEqualTo(List.of("orders/DELETED/1"));
+    }
+
+    @Test
+    void anUndoAndAnAppendNeedRightsOnTheirTopics() {
+        create("m", Map.of("bootstrap.servers", "127.0.0.1:1"));
+        Uuid id = Uuid.randomUuid();
+        cluster.createTopic("t", id, List.of(0), Map.of(), "m", id, Placement.automatic(1))
+                .toCompletableFuture()
+                .join();
+        register(Feature.UNDO);
+        MirrorHandler mirrors =
+                new MirrorHandler(cluster, engine, engine, Admissions.in(directory), TopicConfigs::defaultValue);
+        PushHandler pushes = new PushHandler(cluster, engine);
+        MirrorTopicsRequest undo = new MirrorTopicsRequest("m", List.of("t"), List.of(), List.of());
+        Access withoutDelete = granting("t", AclOperation.READ, AclOperation.ALTER);
+
+        assertThat(pushes.undo(undo, withoutDelete)
+                        .exceptionally(failure -> new MirrorResponse(
+                                ((Refused) failure.getCause()).errorCode(), null, List.of(), List.of()))
+                        .toCompletableFuture()
+                        .join()
+                        .errorCode())
+                .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+        for (String word : List.of("t", "all")) {
+            // A name wins over an exclusion.
+            MirrorTopicsRequest append = new MirrorTopicsRequest(
+                    "m", List.of(word), word.equals("t") ? List.of("t") : List.of(), List.of("append"));
+            assertThat(catchThrowableOfType(Refused.class, () -> mirrors.salvage(append, withoutDelete))
+                            .errorCode())
+                    .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+        }
+        assertThat(engine.operations).isEmpty();
+
+        pushes.undo(undo, granting("t", AclOperation.READ, AclOperation.ALTER, AclOperation.DELETE))
+                .toCompletableFuture()
+                .join();
+        assertThat(engine.operations).hasSize(1);
     }
 }

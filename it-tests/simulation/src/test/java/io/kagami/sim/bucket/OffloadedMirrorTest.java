@@ -156,7 +156,7 @@ class OffloadedMirrorTest {
             assertThat(o.mirror.operator.kept("all").items())
                     .extracting(KeptItem::cause)
                     .containsExactly(KeptItem.Cause.DELETED, KeptItem.Cause.UNREAD_DELETED);
-            
+
             Operator.ok(o.mirror.operator.accept("all"));
             assertThat(pins(o)).isEmpty();
             assertThat(o.mirror.operator.kept("all").items()).isEmpty();

@@ -190,7 +190,8 @@ class AcceptTest extends KeptScenarios {
     @Tag("full")
     void nothingOfAnUnfinishedUndoIsAccepted() {
         simulate(1, () -> {
-            new Target(world.source);world.source.disconnectAll();
+            new Target(world.source);
+            world.source.disconnectAll();
             deleteUnread("t1", 4);
             delete("t1");
             ListKeptRecordsResponse preview = world.operator.kept("t1");

@@ -228,13 +228,15 @@ final class PartitionAudit {
                 .anyMatch(other -> other.records().equals(added.records()) || (compacted && other.spansSame(added)));
         boolean fresh = !known && !restarted;
         Batch origin = origin(added);
-        if (origin == null && added.next() <= handoverOffset && earlier.stream().anyMatch(other -> isHistory(added, other))) {
-return;
-}
-if (isPadding(added)) {
-            
+        if (origin == null
+                && added.next() <= handoverOffset
+                && earlier.stream().anyMatch(other -> isHistory(added, other))) {
+            return;
+        }
+        if (isPadding(added)) {
+
             require(
-                     auditor.stores().inLedger(topic.id(), number, added.base(), added.next() - 1),
+                    auditor.stores().inLedger(topic.id(), number, added.base(), added.next() - 1),
                     Invariant.NO_SILENT_GAP,
                     () -> "has the padding " + added + " without a ledger entry");
             return;
@@ -269,11 +271,13 @@ if (isPadding(added)) {
     }
 
     /** What the source lacks after a handover is restored in another epoch. A transaction whose marker lies above it may become padding. */
-private static boolean isHistory(Stored added, Stored earlier) {
-return isPadding(added) ? earlier.header().isTransactional() : contents(earlier.records()).containsAll(contents(added.records()));
-}
+    private static boolean isHistory(Stored added, Stored earlier) {
+        return isPadding(added)
+                ? earlier.header().isTransactional()
+                : contents(earlier.records()).containsAll(contents(added.records()));
+    }
 
-private static boolean isPadding(Stored batch) {
+    private static boolean isPadding(Stored batch) {
         ByteBuffer bytes = batch.records().buffer();
         return batch.header().magic() >= 2 && GapPadding.is(bytes, bytes.position());
     }
@@ -304,7 +308,10 @@ private static boolean isPadding(Stored batch) {
                     () -> "continues with " + added + " and lacks " + skipped);
         }
         require(
-                from <= start || (at != null && at.same(last)) || (previous != null && isPadding(previous)) || (last == null && from <= handoverOffset),
+                from <= start
+                        || (at != null && at.same(last))
+                        || (previous != null && isPadding(previous))
+                        || (last == null && from <= handoverOffset),
                 Invariant.IDENTICAL_BATCHES,
                 () -> "has " + previous + " and gets " + added + " of another history");
     }

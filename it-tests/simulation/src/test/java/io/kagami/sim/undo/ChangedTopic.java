@@ -1,165 +1,201 @@
 package io.kagami.sim.undo;
-import org.apache.kafka.common.compress.Compression;
-import io.kagami.sim.client.ReadCommitted;
-import io.kagami.sim.source.ManagedTopic;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
-import java.util.Set;
-import java.util.List;
-import org.apache.kafka.common.record.internal.MemoryRecords;
-import io.kagami.mirror.core.PartitionName;
-import java.util.TreeMap;
-import org.apache.kafka.common.IsolationLevel;
-import org.apache.kafka.common.utils.Utils;
-import java.util.Map;
-import java.util.ArrayList;
-import java.util.stream.Stream;
-import java.util.Random;
-import java.util.HashMap;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.record.internal.SimpleRecord;
 
-import io.kagami.sim.mirror.Applications;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.Records;
+import io.kagami.sim.mirror.Applications;
 import io.kagami.sim.source.Cleaner;
-import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.source.ManagedTopic;
 import io.kagami.sim.source.Source;
+import io.kagami.sim.source.SourceLog;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.utils.Utils;
 
 /** A source topic whose administrator makes mistakes. Each record has a unique value. */
 final class ChangedTopic {
-private static final int KEYS = 8;
-private static final String POLICY = ManagedTopic.POLICY;
+    private static final int KEYS = 8;
+    private static final String POLICY = ManagedTopic.POLICY;
 
-enum Mistake {
-DELETE, RECREATE, RETENTION, POLICY, DELETE_RECORDS, BAD_RECORDS
-}
+    enum Mistake {
+        DELETE,
+        RECREATE,
+        RETENTION,
+        POLICY,
+        DELETE_RECORDS,
+        BAD_RECORDS
+    }
 
-record Row(int partition, long offset, String key, String value) {
-@Override
-public String toString() {
-return value + "@" + partition + ":" + offset;
-}
-}
+    record Row(int partition, long offset, String key, String value) {
+        @Override
+        public String toString() {
+            return value + "@" + partition + ":" + offset;
+        }
+    }
 
-/** What the applications get on the source. */
-record State(List<Row> rows, List<Long> offsets, Map<String, String> configs) {}
+    /** What the applications get on the source. */
+    record State(List<Row> rows, List<Long> offsets, Map<String, String> configs) {}
 
-final String name;
-final int partitions;
-private final UndoWorld world;
-private final Source source;
-private final Random random;
-private final boolean compacted;
+    final String name;
+    final int partitions;
+    private final UndoWorld world;
+    private final Source source;
+    private final Random random;
+    private final boolean compacted;
 
-ChangedTopic(UndoWorld world, String name) {
-this.world = world;
-this.source = world.source;
-this.random = world.mirror.random;
-this.name = name;
-this.partitions = 1 + random.nextInt(2);
-this.compacted = random.nextInt(3) == 0;
-source.create(name, partitions);
-source.configs.put(name, new TreeMap<>(Map.of(POLICY, compacted ? "compact" : "delete", ManagedTopic.RETENTION_MS, "-1", "segment.ms", "1000", "min.cleanable.dirty.ratio", "0.01")));
-}
+    ChangedTopic(UndoWorld world, String name) {
+        this.world = world;
+        this.source = world.source;
+        this.random = world.mirror.random;
+        this.name = name;
+        this.partitions = 1 + random.nextInt(2);
+        this.compacted = random.nextInt(3) == 0;
+        source.create(name, partitions);
+        source.configs.put(
+                name,
+                new TreeMap<>(Map.of(
+                        POLICY,
+                        compacted ? "compact" : "delete",
+                        ManagedTopic.RETENTION_MS,
+                        "-1",
+                        "segment.ms",
+                        "1000",
+                        "min.cleanable.dirty.ratio",
+                        "0.01")));
+    }
 
-List<SourceLog> logs() {
-return source.topics.containsKey(name) ? source.logs(name) : List.of();
-}
+    List<SourceLog> logs() {
+        return source.topics.containsKey(name) ? source.logs(name) : List.of();
+    }
 
-/** The group reads a part of the new records. */
-void use() {
-produce();
-commit();
-produce();
-}
+    /** The group reads a part of the new records. */
+    void use() {
+        produce();
+        commit();
+        produce();
+    }
 
-private void commit() {
-for (int partition = 0; partition < logs().size(); partition++) {
-source.groups.commit(UndoWorld.GROUP, name, partition, logs().get(partition).end, -1);
-}
-}
+    private void commit() {
+        for (int partition = 0; partition < logs().size(); partition++) {
+            source.groups.commit(UndoWorld.GROUP, name, partition, logs().get(partition).end, -1);
+        }
+    }
 
-void produce() {
-for (int partition = 0; partition < logs().size(); partition++) {
-for (int batches = 1 + random.nextInt(3); batches > 0; batches--) {
-logs().get(partition).putReplicated(MemoryRecords.withRecords(Compression.NONE, newRecord(partition), newRecord(partition)));
-}
-}
-}
+    void produce() {
+        for (int partition = 0; partition < logs().size(); partition++) {
+            for (int batches = 1 + random.nextInt(3); batches > 0; batches--) {
+                logs().get(partition)
+                        .putReplicated(MemoryRecords.withRecords(
+                                Compression.NONE, newRecord(partition), newRecord(partition)));
+            }
+        }
+    }
 
-/** A key stays in its partition. */
-private SimpleRecord newRecord(int partition) {
-return world.record(partition + "-" + random.nextInt(KEYS), "v");
-}
+    /** A key stays in its partition. */
+    private SimpleRecord newRecord(int partition) {
+        return world.record(partition + "-" + random.nextInt(KEYS), "v");
+    }
 
-/** Returns false if Kafka would refuse the mistake. */
-boolean make(Mistake mistake) {
-if (logs().isEmpty() && mistake != Mistake.RECREATE) {
-return false;
-}
-Map<String, String> configs = source.configs.computeIfAbsent(name, topic -> new TreeMap<>());
-boolean deletes = world.target.configs(name).get(POLICY).contains("delete");
-switch (mistake) {
-case DELETE -> source.delete(name);
-case RECREATE -> {
-source.delete(name);
-source.create(name, 1 + random.nextInt(partitions));
-}
-case RETENTION -> {
-configs.putAll(Map.of(POLICY, "delete", ManagedTopic.RETENTION_MS, "1000"));
-logs().forEach(log -> log.trim(log.end - random.nextInt(3)));
-}
-case POLICY -> {
-configs.put(POLICY, "compact");
-logs().forEach(log -> Cleaner.compact(log, 1));
-}
-case DELETE_RECORDS -> logs().stream().filter(log -> deletes).forEach(log -> log.trim(log.end - random.nextInt(2)));
-case BAD_RECORDS -> {
-produce();
-commit();
-}
-}
-return deletes || !Set.of(Mistake.POLICY, Mistake.DELETE_RECORDS).contains(mistake);
-}
+    /** Returns false if Kafka would refuse the mistake. */
+    boolean make(Mistake mistake) {
+        if (logs().isEmpty() && mistake != Mistake.RECREATE) {
+            return false;
+        }
+        Map<String, String> configs = source.configs.computeIfAbsent(name, topic -> new TreeMap<>());
+        boolean deletes = world.target.configs(name).get(POLICY).contains("delete");
+        switch (mistake) {
+            case DELETE -> source.delete(name);
+            case RECREATE -> {
+                source.delete(name);
+                source.create(name, 1 + random.nextInt(partitions));
+            }
+            case RETENTION -> {
+                configs.putAll(Map.of(POLICY, "delete", ManagedTopic.RETENTION_MS, "1000"));
+                logs().forEach(log -> log.trim(log.end - random.nextInt(3)));
+            }
+            case POLICY -> {
+                configs.put(POLICY, "compact");
+                logs().forEach(log -> Cleaner.compact(log, 1));
+            }
+            case DELETE_RECORDS ->
+                logs().stream().filter(log -> deletes).forEach(log -> log.trim(log.end - random.nextInt(2)));
+            case BAD_RECORDS -> {
+                produce();
+                commit();
+            }
+        }
+        return deletes || !Set.of(Mistake.POLICY, Mistake.DELETE_RECORDS).contains(mistake);
+    }
 
-State state() {
-List<Row> rows = new ArrayList<>();
-List<Long> offsets = new ArrayList<>();
-for (int partition = 0; partition < logs().size(); partition++) {
-int number = partition;
-UndoWorld.onSource(logs().get(partition)).forEach((offset, record) -> rows.add(new Row(number, offset, Utils.utf8(record.key()), Utils.utf8(record.value()))));
-GroupPosition position = source.groups.committed.getOrDefault(UndoWorld.GROUP, Map.of()).get(new PartitionName(name, partition));
-offsets.add(position == null ? -1 : position.offset());
-}
-Map<String, String> configs = new TreeMap<>(world.target.configs(name));
-configs.keySet().retainAll(Set.of(POLICY, ManagedTopic.RETENTION_MS));
-return new State(rows, offsets, configs);
-}
+    State state() {
+        List<Row> rows = new ArrayList<>();
+        List<Long> offsets = new ArrayList<>();
+        for (int partition = 0; partition < logs().size(); partition++) {
+            int number = partition;
+            UndoWorld.onSource(logs().get(partition))
+                    .forEach((offset, record) ->
+                            rows.add(new Row(number, offset, Utils.utf8(record.key()), Utils.utf8(record.value()))));
+            GroupPosition position = source.groups
+                    .committed
+                    .getOrDefault(UndoWorld.GROUP, Map.of())
+                    .get(new PartitionName(name, partition));
+            offsets.add(position == null ? -1 : position.offset());
+        }
+        Map<String, String> configs = new TreeMap<>(world.target.configs(name));
+        configs.keySet().retainAll(Set.of(POLICY, ManagedTopic.RETENTION_MS));
+        return new State(rows, offsets, configs);
+    }
 
-/** Omits the rows that the topic's intended policy may remove, given that the later ones follow them. */
-List<Row> live(List<Row> rows, List<Row> later) {
-Map<String, String> latest = new HashMap<>();
-Stream.concat(rows.stream(), later.stream()).forEach(row -> latest.put(row.key(), row.value()));
-return rows.stream().filter(row -> !compacted || latest.get(row.key()).equals(row.value())).toList();
-}
+    /** Omits the rows that the topic's intended policy may remove, given that the later ones follow them. */
+    List<Row> live(List<Row> rows, List<Row> later) {
+        Map<String, String> latest = new HashMap<>();
+        Stream.concat(rows.stream(), later.stream()).forEach(row -> latest.put(row.key(), row.value()));
+        return rows.stream()
+                .filter(row -> !compacted || latest.get(row.key()).equals(row.value()))
+                .toList();
+    }
 
-/** What a consumer gets from Kagami, and the contents of the topic's salvage files. The cluster must be healthy. */
-List<Row> onKagami() {
-Applications clients = world.applications;
-List<Row> rows = new ArrayList<>();
-clients.client.refresh();
-for (int number = 0; number < partitions && world.mirror.topic(name) != null; number++) {
-TopicPartition partition = new TopicPartition(name, number);
-rows.addAll(rows(number, clients.client.retry(UndoWorld.PATIENCE_MS, () -> clients.records.consume(partition,
-clients.records.offset(partition, Records.EARLIEST, IsolationLevel.READ_COMMITTED),
-clients.records.offset(partition, Records.LATEST, IsolationLevel.READ_COMMITTED)))));
-}
-world.mirror.ledger().stream().filter(entry -> entry.topic().equals(name) && entry.salvaged() != null)
-.forEach(entry -> rows.addAll(rows(entry.partition(), ReadCommitted.visible(world.simulated.salvaged(entry)))));
-return rows;
-}
+    /** What a consumer gets from Kagami, and the contents of the topic's salvage files. The cluster must be healthy. */
+    List<Row> onKagami() {
+        Applications clients = world.applications;
+        List<Row> rows = new ArrayList<>();
+        clients.client.refresh();
+        for (int number = 0; number < partitions && world.mirror.topic(name) != null; number++) {
+            TopicPartition partition = new TopicPartition(name, number);
+            rows.addAll(rows(
+                    number,
+                    clients.client.retry(
+                            UndoWorld.PATIENCE_MS,
+                            () -> clients.records.consume(
+                                    partition,
+                                    clients.records.offset(partition, Records.EARLIEST, IsolationLevel.READ_COMMITTED),
+                                    clients.records.offset(
+                                            partition, Records.LATEST, IsolationLevel.READ_COMMITTED)))));
+        }
+        world.mirror.ledger().stream()
+                .filter(entry -> entry.topic().equals(name) && entry.salvaged() != null)
+                .forEach(entry ->
+                        rows.addAll(rows(entry.partition(), ReadCommitted.visible(world.simulated.salvaged(entry)))));
+        return rows;
+    }
 
-private static List<Row> rows(int partition, List<Record> records) {
-return records.stream().map(record -> new Row(partition, record.offset(), Utils.utf8(record.key()), Utils.utf8(record.value()))).toList();
-}
+    private static List<Row> rows(int partition, List<Record> records) {
+        return records.stream()
+                .map(record ->
+                        new Row(partition, record.offset(), Utils.utf8(record.key()), Utils.utf8(record.value())))
+                .toList();
+    }
 }

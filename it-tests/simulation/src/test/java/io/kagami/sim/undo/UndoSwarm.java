@@ -1,323 +1,358 @@
 package io.kagami.sim.undo;
-import java.util.EnumSet;
-import java.util.Collections;
-import io.kagami.mirror.core.Phase;
-import java.util.Set;
-import io.kagami.sim.mirror.MirrorWorld;
-import io.kagami.mirror.core.StoredOperation;
-import io.kagami.protocol.status.StatusCode;
-import java.util.List;
-import java.util.TreeMap;
-import java.util.function.Consumer;
-import io.kagami.sim.world.Invariant;
-import java.util.stream.IntStream;
-import io.kagami.protocol.PrivateApi;
-import java.util.Map;
-import java.util.function.BooleanSupplier;
-import java.util.ArrayList;
-import io.kagami.protocol.MirrorMessages;
-import java.util.Random;
-import io.kagami.protocol.MirrorMessages.MirrorFinding;
-import io.kagami.protocol.status.KeptItem;
-import io.kagami.protocol.MirrorMessages.MirrorResponse;
-import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
-import io.kagami.sim.client.RequestFailed;
 
-import io.kagami.sim.net.Network;
-import io.kagami.sim.world.World;
-import io.kagami.sim.mirror.Operator;
-import io.kagami.sim.fault.Health;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.StoredOperation;
+import io.kagami.protocol.MirrorMessages;
+import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.KeptItem;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.fault.Fault;
 import io.kagami.sim.fault.Faults;
-import io.kagami.sim.undo.ChangedTopic.State;
+import io.kagami.sim.fault.Health;
+import io.kagami.sim.mirror.MirrorWorld;
+import io.kagami.sim.mirror.Operator;
+import io.kagami.sim.net.Network;
 import io.kagami.sim.undo.ChangedTopic.Mistake;
+import io.kagami.sim.undo.ChangedTopic.State;
+import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.World;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /**
-* Mistakes on the source, which an operator undoes, accepts or leaves to expire. Meanwhile Kagami has faults and clock jumps, and the source falls
-* silent. The faults rest while a topic is written and synced before its first mistake, so each {@link Incident} knows what Kagami had.
-*/
+ * Mistakes on the source, which an operator undoes, accepts or leaves to expire. Meanwhile Kagami has faults and clock jumps, and the source falls
+ * silent. The faults rest while a topic is written and synced before its first mistake, so each {@link Incident} knows what Kagami had.
+ */
 final class UndoSwarm {
-private static final int STEPS = 9;
-private static final int TOPICS = 2;
-/** With these, the changed topics stay below the third at which expiry stops. */
-private static final int IDLE_TOPICS = 5;
-private static final int IDLE_BYTES = 12_000;
-private static final int RETENTION_MS = 60_000;
-/** An outage of the source begins to count with the next survey. */
-private static final int SURVEY_MS = RETENTION_MS / 20;
-private static final int TICK_MS = 250;
-private static final int STORM_MS_MAX = 25_000;
-/** A salvage file is on one disk only. */
-private static final Set<Fault> LOSE_FILES = Set.of(Fault.EMPTY_DISK, Fault.OLDER_DATA);
+    private static final int STEPS = 9;
+    private static final int TOPICS = 2;
+    /** With these, the changed topics stay below the third at which expiry stops. */
+    private static final int IDLE_TOPICS = 5;
 
-/** What the default seeds must reach. */
-enum Reached {
-UNDONE, UNDONE_TO_POINT, UNDO_REPEATED, ACCEPTED, EXPIRED, KEPT_BEYOND_RETENTION, SILENCE
-}
+    private static final int IDLE_BYTES = 12_000;
+    private static final int RETENTION_MS = 60_000;
+    /** An outage of the source begins to count with the next survey. */
+    private static final int SURVEY_MS = RETENTION_MS / 20;
 
-private final UndoWorld world;
-private final MirrorWorld mirror;
-private final Random random;
-private final Consumer<Reached> reached;
-private final Faults faults;
-private final boolean keepsFiles;
-private final boolean expires;
-private final List<ChangedTopic> topics = new ArrayList<>();
-private final Map<String, Incident> incidents = new TreeMap<>();
-private int created;
-private boolean storming;
-private long silentFromMs;
-private long silentUntilMs;
-private long respondedMs;
+    private static final int TICK_MS = 250;
+    private static final int STORM_MS_MAX = 25_000;
+    /** A salvage file is on one disk only. */
+    private static final Set<Fault> LOSE_FILES = Set.of(Fault.EMPTY_DISK, Fault.OLDER_DATA);
 
-private UndoSwarm(World simulated, Consumer<Reached> reached) {
-this.random = new Random(simulated.scheduler().newRandom().nextLong());
-int nodes = random.nextInt(4) == 0 ? 1 : 3;
-boolean backup = random.nextInt(3) == 0;
-Set<Fault> kinds = EnumSet.of(Fault.KILL, Fault.CLOCK_JUMP);
-if (nodes > 1) {
-kinds.addAll(Fault.draw(random));
-}
-this.expires = random.nextInt(3) > 0;
-simulated.describe(nodes + " nodes with " + kinds + ", backup " + backup + ", expiry " + expires);
-this.world = UndoWorld.create(simulated, nodes, backup);
-this.mirror = world.mirror;
-this.reached = reached;
-this.faults = new Faults(simulated, kinds);
-this.keepsFiles = Collections.disjoint(kinds, LOSE_FILES);
-}
+    /** What the default seeds must reach. */
+    enum Reached {
+        UNDONE,
+        UNDONE_TO_POINT,
+        UNDO_REPEATED,
+        ACCEPTED,
+        EXPIRED,
+        KEPT_BEYOND_RETENTION,
+        SILENCE
+    }
 
-/** Returns the hash of the run. */
-static long run(long seed, Consumer<Reached> reached) {
-return World.run(seed, simulated -> new UndoSwarm(simulated, reached).run());
-}
+    private final UndoWorld world;
+    private final MirrorWorld mirror;
+    private final Random random;
+    private final Consumer<Reached> reached;
+    private final Faults faults;
+    private final boolean keepsFiles;
+    private final boolean expires;
+    private final List<ChangedTopic> topics = new ArrayList<>();
+    private final Map<String, Incident> incidents = new TreeMap<>();
+    private int created;
+    private boolean storming;
+    private long silentFromMs;
+    private long silentUntilMs;
+    private long respondedMs;
 
-private void run() {
-mirror.auditor.allowInFlight(UndoWorld.PATIENCE_MS);
-for (int i = 0; i < IDLE_TOPICS; i++) {
-world.source.create("t-idle" + i, 1).partitions.get(0).appendLarge(IDLE_BYTES);
-}
-while (topics.size() < TOPICS) {
-topics.add(new ChangedTopic(world, "t" + created++));
-}
-if (expires) {
-mirror.configs.put("kept.retention.ms", Integer.toString(RETENTION_MS));
-}
-mirror.startMirror();
-tick();
+    private UndoSwarm(World simulated, Consumer<Reached> reached) {
+        this.random = new Random(simulated.scheduler().newRandom().nextLong());
+        int nodes = random.nextInt(4) == 0 ? 1 : 3;
+        boolean backup = random.nextInt(3) == 0;
+        Set<Fault> kinds = EnumSet.of(Fault.KILL, Fault.CLOCK_JUMP);
+        if (nodes > 1) {
+            kinds.addAll(Fault.draw(random));
+        }
+        this.expires = random.nextInt(3) > 0;
+        simulated.describe(nodes + " nodes with " + kinds + ", backup " + backup + ", expiry " + expires);
+        this.world = UndoWorld.create(simulated, nodes, backup);
+        this.mirror = world.mirror;
+        this.reached = reached;
+        this.faults = new Faults(simulated, kinds);
+        this.keepsFiles = Collections.disjoint(kinds, LOSE_FILES);
+    }
 
-for (int step = 0; step < STEPS; step++) {
-ChangedTopic topic = topics.get(random.nextInt(TOPICS));
-Incident incident = incidents.get(topic.name);
-if (incident == null) {
-begin(topic);
-continue;
-}
-switch (random.nextInt(8)) {
-case 0 -> mistake(incident);
-case 1 -> accept(incident);
-case 2, 3 -> leave(incident);
-default -> undo(incident);
-}
-}
-List.copyOf(incidents.values()).forEach(expires && random.nextBoolean() ? this::awaitExpiry : this::undo);
-}
+    /** Returns the hash of the run. */
+    static long run(long seed, Consumer<Reached> reached) {
+        return World.run(seed, simulated -> new UndoSwarm(simulated, reached).run());
+    }
 
-private void tick() {
-boolean silent = mirror.nowMs() > silentFromMs + SURVEY_MS && mirror.nowMs() < silentUntilMs;
-respondedMs += silent ? 0 : TICK_MS;
-incidents.values().forEach(incident -> incident.checkExpiry(respondedMs, expires ? RETENTION_MS : Long.MAX_VALUE));
-world.source.env.after(TICK_MS, this::tick);
-}
+    private void run() {
+        mirror.auditor.allowInFlight(UndoWorld.PATIENCE_MS);
+        for (int i = 0; i < IDLE_TOPICS; i++) {
+            world.source.create("t-idle" + i, 1).partitions.get(0).appendLarge(IDLE_BYTES);
+        }
+        while (topics.size() < TOPICS) {
+            topics.add(new ChangedTopic(world, "t" + created++));
+        }
+        if (expires) {
+            mirror.configs.put("kept.retention.ms", Integer.toString(RETENTION_MS));
+        }
+        mirror.startMirror();
+        tick();
 
-private void note(String text) {
-world.simulated.note("EVENT", text);
-}
+        for (int step = 0; step < STEPS; step++) {
+            ChangedTopic topic = topics.get(random.nextInt(TOPICS));
+            Incident incident = incidents.get(topic.name);
+            if (incident == null) {
+                begin(topic);
+                continue;
+            }
+            switch (random.nextInt(8)) {
+                case 0 -> mistake(incident);
+                case 1 -> accept(incident);
+                case 2, 3 -> leave(incident);
+                default -> undo(incident);
+            }
+        }
+        List.copyOf(incidents.values()).forEach(expires && random.nextBoolean() ? this::awaitExpiry : this::undo);
+    }
 
-/** Starts faults, and sometimes an outage of the source. Does not wait. */
-private void storm() {
-if (!storming && random.nextInt(5) > 0) {
-storming = true;
-world.simulated.scheduler().after(random.nextInt(5_000), () -> {
-faults.run(random.nextInt(STORM_MS_MAX));
-storming = false;
-});
-}
-if (mirror.nowMs() > silentUntilMs && random.nextInt(4) == 0) {
-int lengthMs = random.nextInt(2 * RETENTION_MS);
-note("the source is silent for " + lengthMs + " ms");
-silentFromMs = mirror.nowMs();
-silentUntilMs = silentFromMs + lengthMs;
-world.source.links().forEach(Network.Link::cut);
-world.source.env.after(lengthMs, () -> world.source.links().forEach(Network.Link::restore));
-reached.accept(Reached.SILENCE);
-}
-}
+    private void tick() {
+        boolean silent = mirror.nowMs() > silentFromMs + SURVEY_MS && mirror.nowMs() < silentUntilMs;
+        respondedMs += silent ? 0 : TICK_MS;
+        incidents
+                .values()
+                .forEach(incident -> incident.checkExpiry(respondedMs, expires ? RETENTION_MS : Long.MAX_VALUE));
+        world.source.env.after(TICK_MS, this::tick);
+    }
 
-/** Ends the faults, and waits for the operations and a sync. */
-private void calm() {
-mirror.await("the end of the faults", Faults.RECOVERY_MS, () -> !storming);
-faults.end();
-mirror.run(Math.max(0, silentUntilMs - mirror.nowMs()));
-Health.awaitRecovery(world.simulated);
-mirror.await("the end of the operations", 4 * UndoWorld.PATIENCE_MS, () -> mirror.auditor.image().operations().of(MirrorWorld.MIRROR).stream().allMatch(StoredOperation::hasEnded));
-}
+    private void note(String text) {
+        world.simulated.note("EVENT", text);
+    }
 
-private boolean attempt(Runnable requests) {
-try {
-requests.run();
-return true;
-} catch (RequestFailed e) {
-note("a request failed: " + e.getMessage());
-return false;
-}
-}
+    /** Starts faults, and sometimes an outage of the source. Does not wait. */
+    private void storm() {
+        if (!storming && random.nextInt(3) > 0) {
+            storming = true;
+            world.simulated.scheduler().after(random.nextInt(5_000), () -> {
+                faults.run(random.nextInt(STORM_MS_MAX));
+                storming = false;
+            });
+        }
+        if (mirror.nowMs() > silentUntilMs && random.nextInt(4) == 0) {
+            int lengthMs = random.nextInt(2 * RETENTION_MS);
+            note("the source is silent for " + lengthMs + " ms");
+            silentFromMs = mirror.nowMs();
+            silentUntilMs = silentFromMs + lengthMs;
+            world.source.links().forEach(Network.Link::cut);
+            world.source.env.after(lengthMs, () -> world.source.links().forEach(Network.Link::restore));
+            reached.accept(Reached.SILENCE);
+        }
+    }
 
-private void begin(ChangedTopic topic) {
-calm();
-topic.use();
-awaitStandby(topic);
-mirror.run(UndoWorld.SYNCS_MS);
-Long pointMs = null;
-if (world.bucket != null && random.nextBoolean()) {
-world.bucket.awaitPoint();
-pointMs = world.bucket.awaitPoint().timeMs();
-mirror.run(3_000);
-}
-Incident incident = new Incident(world, topic, respondedMs, pointMs);
-incidents.put(topic.name, incident);
-storm();
-if (pointMs != null) {
-topic.make(Mistake.BAD_RECORDS);
-incident.mistakes.add(Mistake.BAD_RECORDS);
-}
-while (incident.mistakes.isEmpty()) {
-mistake(incident);
-}
-}
+    /** Ends the faults, and waits for the operations and a sync. */
+    private void calm() {
+        mirror.await("the end of the faults", Faults.RECOVERY_MS, () -> !storming);
+        faults.end();
+        mirror.run(Math.max(0, silentUntilMs - mirror.nowMs()));
+        Health.awaitRecovery(world.simulated);
+        mirror.await(
+                "the end of the operations",
+                4 * UndoWorld.PATIENCE_MS,
+                () -> mirror.auditor.image().operations().of(MirrorWorld.MIRROR).stream()
+                        .allMatch(StoredOperation::hasEnded));
+    }
 
-private void mistake(Incident incident) {
-Mistake mistake = Mistake.values()[random.nextInt(Mistake.BAD_RECORDS.ordinal())];
-if ((keepsFiles || mistake != Mistake.DELETE_RECORDS) && incident.topic.make(mistake)) {
-note(incident.topic.name + " gets " + mistake);
-incident.mistakes.add(mistake);
-mirror.run(random.nextInt(8_000));
-if (random.nextBoolean()) {
-incident.topic.produce();
-}
-}
-}
+    private boolean attempt(Runnable requests) {
+        try {
+            requests.run();
+            return true;
+        } catch (RequestFailed e) {
+            note("a request failed: " + e.getMessage());
+            return false;
+        }
+    }
 
-/** Kagami has caught up with the topic, and would fail it over without a loss. */
-private void awaitStandby(ChangedTopic topic) {
-mirror.await("the copy of " + topic.name, () -> IntStream.range(0, topic.logs().size()).allMatch(partition -> mirror.state(topic.name, partition) != null && mirror.state(topic.name, partition).phase() == Phase.MIRRORING && mirror.log(topic.name, partition) != null && mirror.log(topic.name, partition).end() == topic.logs().get(partition).end));
-List<MirrorFinding> errors = new ArrayList<>();
-boolean ready = topic.logs().isEmpty() || world.poll(() -> attempt(() -> {
-errors.clear();
-mirror.operator.check(topic.name).findings().stream().filter(finding -> finding.severity() != MirrorMessages.Severity.WARNING).forEach(errors::add);
-}) && errors.isEmpty());
-mirror.auditor.require(ready, Invariant.PROGRESS, () -> topic.name + " is not ready: " + errors);
-}
+    private void begin(ChangedTopic topic) {
+        calm();
+        topic.use();
+        awaitStandby(topic);
+        mirror.run(UndoWorld.SYNCS_MS);
+        Long pointMs = null;
+        if (world.bucket != null && random.nextBoolean()) {
+            world.bucket.awaitPoint();
+            pointMs = world.bucket.awaitPoint().timeMs();
+            mirror.run(3_000);
+        }
+        Incident incident = new Incident(world, topic, respondedMs, pointMs);
+        incidents.put(topic.name, incident);
+        storm();
+        if (pointMs != null) {
+            topic.make(Mistake.BAD_RECORDS);
+            incident.mistakes.add(Mistake.BAD_RECORDS);
+        }
+        while (incident.mistakes.isEmpty()) {
+            mistake(incident);
+        }
+    }
 
-private void leave(Incident incident) {
-long startMs = mirror.nowMs();
-for (int storms = 1 + random.nextInt(3); storms > 0; storms--) {
-storm();
-mirror.run(STORM_MS_MAX);
-attempt(() -> mirror.operator.kept("all"));
-}
-calm();
-mirror.run(UndoWorld.SYNCS_MS);
-if (incident.hasExpired()) {
-awaitExpiry(incident);
-} else if (world.poll(() -> mirror.operator.kept(incident.topic.name).gaps().isEmpty())) {
-incident.checkKept();
-if (mirror.nowMs() > startMs + RETENTION_MS) {
-reached.accept(Reached.KEPT_BEYOND_RETENTION);
-}
-}
-}
+    private void mistake(Incident incident) {
+        Mistake mistake = Mistake.values()[random.nextInt(Mistake.BAD_RECORDS.ordinal())];
+        if ((keepsFiles || mistake != Mistake.DELETE_RECORDS) && incident.topic.make(mistake)) {
+            note(incident.topic.name + " gets " + mistake);
+            incident.mistakes.add(mistake);
+            mirror.run(random.nextInt(8_000));
+            if (random.nextBoolean()) {
+                incident.topic.produce();
+            }
+        }
+    }
 
-private void awaitExpiry(Incident incident) {
-calm();
-mirror.run(UndoWorld.SYNCS_MS);
-awaitNothingKept(incident.topic, () -> {});
-if (incident.hasExpired()) {
-reached.accept(Reached.EXPIRED);
-}
-replace(incident);
-}
+    /** Kagami has caught up with the topic, and would fail it over without a loss. */
+    private void awaitStandby(ChangedTopic topic) {
+        mirror.await("the copy of " + topic.name, () -> IntStream.range(
+                        0, topic.logs().size())
+                .allMatch(partition -> mirror.state(topic.name, partition) != null
+                        && mirror.state(topic.name, partition).phase() == Phase.MIRRORING
+                        && mirror.log(topic.name, partition) != null
+                        && mirror.log(topic.name, partition).end()
+                                == topic.logs().get(partition).end));
+        List<MirrorFinding> errors = new ArrayList<>();
+        boolean ready = topic.logs().isEmpty()
+                || world.poll(() -> attempt(() -> {
+                            errors.clear();
+                            mirror.operator.check(topic.name).findings().stream()
+                                    .filter(finding -> finding.severity() != MirrorMessages.Severity.WARNING)
+                                    .forEach(errors::add);
+                        })
+                        && errors.isEmpty());
+        mirror.auditor.require(ready, Invariant.PROGRESS, () -> topic.name + " is not ready: " + errors);
+    }
 
-private void accept(Incident incident) {
-String topic = incident.topic.name;
-incident.onAccept();
-storm();
-attempt(() -> note("accept " + topic + ": " + mirror.operator.accept(topic)));
-calm();
-mirror.run(UndoWorld.SYNCS_MS);
-awaitNothingKept(incident.topic, () -> note("accept " + topic + ": " + mirror.operator.accept(topic)));
-reached.accept(Reached.ACCEPTED);
-replace(incident);
-}
+    private void leave(Incident incident) {
+        long startMs = mirror.nowMs();
+        for (int storms = 1 + random.nextInt(3); storms > 0; storms--) {
+            storm();
+            mirror.run(STORM_MS_MAX);
+            attempt(() -> mirror.operator.kept("all"));
+        }
+        calm();
+        mirror.run(UndoWorld.SYNCS_MS);
+        if (incident.hasExpired()) {
+            awaitExpiry(incident);
+        } else if (world.poll(
+                () -> mirror.operator.kept(incident.topic.name).gaps().isEmpty())) {
+            incident.checkKept();
+            if (mirror.nowMs() > startMs + RETENTION_MS) {
+                reached.accept(Reached.KEPT_BEYOND_RETENTION);
+            }
+        }
+    }
 
-/** @param step runs for as long as something is listed */
-private void awaitNothingKept(ChangedTopic topic, Runnable step) {
-List<KeptItem> left = new ArrayList<>();
-boolean ended = world.poll(() -> {
-ListKeptRecordsResponse kept = mirror.operator.kept("all");
-left.clear();
-kept.items().stream().filter(item -> item.topic().equals(topic.name)).forEach(left::add);
-if (!left.isEmpty()) {
-step.run();
-}
-return left.isEmpty() && kept.errorCode() == 0 && kept.gaps().isEmpty();
-});
-mirror.auditor.require(ended, Invariant.PROGRESS, () -> "Kagami still keeps " + left);
-}
+    private void awaitExpiry(Incident incident) {
+        calm();
+        mirror.run(UndoWorld.SYNCS_MS);
+        awaitNothingKept(incident.topic, () -> {});
+        if (incident.hasExpired()) {
+            reached.accept(Reached.EXPIRED);
+        }
+        replace(incident);
+    }
 
-/** The topic stays as its change has left it, and a new one gets the further mistakes. */
-private void replace(Incident incident) {
-incidents.remove(incident.topic.name);
-awaitStandby(incident.topic);
-mirror.await("the deletion of the copy", () -> !incident.topic.logs().isEmpty() || mirror.topic(incident.topic.name) == null);
-topics.set(topics.indexOf(incident.topic), new ChangedTopic(world, "t" + created++));
-}
+    private void accept(Incident incident) {
+        String topic = incident.topic.name;
+        incident.onAccept();
+        storm();
+        attempt(() -> note("accept " + topic + ": " + mirror.operator.accept(topic)));
+        calm();
+        mirror.run(UndoWorld.SYNCS_MS);
+        awaitNothingKept(incident.topic, () -> note("accept " + topic + ": " + mirror.operator.accept(topic)));
+        reached.accept(Reached.ACCEPTED);
+        replace(incident);
+    }
 
-private void undo(Incident incident) {
-ChangedTopic topic = incident.topic;
-State mistaken = topic.state();
-List<MirrorResponse> responses = new ArrayList<>();
-Runnable command = () -> {
-responses.add(mirror.operator.command(PrivateApi.UNDO_MIRROR_TOPICS, world.request(topic.name, incident.pointMs)));
-note("undo " + topic.name + ": " + responses.get(responses.size() - 1));
-};
-BooleanSupplier ended = () -> responses.stream().anyMatch(response -> Operator.errorOf(response) == 0 || UndoWorld.codes(response).contains(StatusCode.UNDO_NOTHING));
+    /** @param step runs for as long as something is listed */
+    private void awaitNothingKept(ChangedTopic topic, Runnable step) {
+        List<KeptItem> left = new ArrayList<>();
+        boolean ended = world.poll(() -> {
+            ListKeptRecordsResponse kept = mirror.operator.kept("all");
+            left.clear();
+            kept.items().stream()
+                    .filter(item -> item.topic().equals(topic.name))
+                    .forEach(left::add);
+            if (!left.isEmpty()) {
+                step.run();
+            }
+            return left.isEmpty() && kept.errorCode() == 0 && kept.gaps().isEmpty();
+        });
+        mirror.auditor.require(ended, Invariant.PROGRESS, () -> "Kagami still keeps " + left);
+    }
 
-storm();
-attempt(command);
-calm();
-if (!ended.getAsBoolean() && !incident.hasExpired()) {
-reached.accept(Reached.UNDO_REPEATED);
-boolean done = world.poll(() -> attempt(command) && (ended.getAsBoolean() || incident.hasExpired()));
-mirror.auditor.require(done, Invariant.NO_DEAD_END, () -> "The undo after " + incident.mistakes + " ends with " + responses.get(responses.size() - 1));
-}
-if (incident.hasExpired()) {
-attempt(command);
-awaitExpiry(incident);
-return;
-}
+    /** The topic stays as its change has left it, and a new one gets the further mistakes. */
+    private void replace(Incident incident) {
+        incidents.remove(incident.topic.name);
+        awaitStandby(incident.topic);
+        mirror.await(
+                "the deletion of the copy",
+                () -> !incident.topic.logs().isEmpty() || mirror.topic(incident.topic.name) == null);
+        topics.set(topics.indexOf(incident.topic), new ChangedTopic(world, "t" + created++));
+    }
 
-awaitStandby(topic);
-incident.checkUndone(mistaken);
-reached.accept(incident.pointMs == null ? Reached.UNDONE : Reached.UNDONE_TO_POINT);
-if (incident.pointMs != null) {
-incident.onAccept();
-}
-awaitNothingKept(topic, () -> {
-if (incident.pointMs != null) {
-mirror.operator.accept(topic.name);
-}
-});
-incidents.remove(topic.name);
-}
+    private void undo(Incident incident) {
+        ChangedTopic topic = incident.topic;
+        State mistaken = topic.state();
+        List<MirrorResponse> responses = new ArrayList<>();
+        Runnable command = () -> {
+            responses.add(mirror.operator.command(
+                    PrivateApi.UNDO_MIRROR_TOPICS, world.request(topic.name, incident.pointMs)));
+            note("undo " + topic.name + ": " + responses.get(responses.size() - 1));
+        };
+        BooleanSupplier ended = () -> responses.stream()
+                .anyMatch(response -> Operator.errorOf(response) == 0
+                        || UndoWorld.codes(response).contains(StatusCode.UNDO_NOTHING));
+
+        storm();
+        attempt(command);
+        calm();
+        if (!ended.getAsBoolean() && !incident.hasExpired()) {
+            reached.accept(Reached.UNDO_REPEATED);
+            boolean done = world.poll(() -> attempt(command) && (ended.getAsBoolean() || incident.hasExpired()));
+            mirror.auditor.require(
+                    done,
+                    Invariant.NO_DEAD_END,
+                    () -> "The undo after " + incident.mistakes + " ends with " + responses.get(responses.size() - 1));
+        }
+        if (incident.hasExpired()) {
+            attempt(command);
+            awaitExpiry(incident);
+            return;
+        }
+
+        awaitStandby(topic);
+        incident.checkUndone(mistaken);
+        reached.accept(incident.pointMs == null ? Reached.UNDONE : Reached.UNDONE_TO_POINT);
+        if (incident.pointMs != null) {
+            incident.onAccept();
+        }
+        awaitNothingKept(topic, () -> {
+            if (incident.pointMs != null) {
+                mirror.operator.accept(topic.name);
+            }
+        });
+        incidents.remove(topic.name);
+    }
 }

@@ -166,6 +166,20 @@ class UndoToPointTest {
 
     @Test
     @Tag("full")
+    void aRepeatedUndoDoesNotTakeThePointsBatchesForTheNewTopics() {
+        UndoWorld.withBackup(1, world -> {
+            world.mirrorTopic(Map.of());
+            Snapshot before = world.snapshot();
+            long timeMs = point(world);
+            writeBadRecords(world);
+
+            ok(world.undo(timeMs));
+            requireUndone(world, world.undo(timeMs), before);
+        });
+    }
+
+    @Test
+    @Tag("full")
     void aGroupResetIsUndoneWithoutANewTopic() {
         UndoWorld.withBackup(1, world -> {
             world.mirrorTopic(Map.of());

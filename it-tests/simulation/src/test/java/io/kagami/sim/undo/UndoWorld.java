@@ -58,22 +58,30 @@ final class UndoWorld extends TargetWorld {
     }
 
     static UndoWorld create(World simulated, int nodes, boolean backup) {
-if (!backup) {
-return new UndoWorld(simulated, nodes, null, Map.of());
-}
-Map<String, String> settings = new TreeMap<>(SimBucket.settings(2_000, 600_000));
-settings.putAll(Map.of("log.local.retention.ms","1000","log.roll.ms","1000","log.retention.check.interval.ms","1000","remote.log.storage.system.enable","true"));
-simulated.scheduler().hooks().lower(Threshold.OBJECT_BYTES_MAX, 2_048);
-return new UndoWorld(simulated, nodes, new SimBucket(simulated), settings);
-}
+        if (!backup) {
+            return new UndoWorld(simulated, nodes, null, Map.of());
+        }
+        Map<String, String> settings = new TreeMap<>(SimBucket.settings(2_000, 600_000));
+        settings.putAll(Map.of(
+                "log.local.retention.ms",
+                "1000",
+                "log.roll.ms",
+                "1000",
+                "log.retention.check.interval.ms",
+                "1000",
+                "remote.log.storage.system.enable",
+                "true"));
+        simulated.scheduler().hooks().lower(Threshold.OBJECT_BYTES_MAX, 2_048);
+        return new UndoWorld(simulated, nodes, new SimBucket(simulated), settings);
+    }
 
-static void simulate(int nodes, Consumer<UndoWorld> scenario) {
-Seeds.forEach(1, seed -> World.run(seed, simulated -> scenario.accept(create(simulated, nodes, false))));
-}
+    static void simulate(int nodes, Consumer<UndoWorld> scenario) {
+        Seeds.forEach(1, seed -> World.run(seed, simulated -> scenario.accept(create(simulated, nodes, false))));
+    }
 
     static void withBackup(int nodes, Consumer<UndoWorld> scenario) {
-Seeds.forEach(1, seed -> World.run(seed, simulated -> scenario.accept(create(simulated, nodes, true))));
-}
+        Seeds.forEach(1, seed -> World.run(seed, simulated -> scenario.accept(create(simulated, nodes, true))));
+    }
 
     /** Each partition gets a committed and an aborted transaction, and 20 plain records. The group is in the middle. */
     void mirrorTopic(Map<String, String> configs) {
@@ -119,12 +127,17 @@ Seeds.forEach(1, seed -> World.run(seed, simulated -> scenario.accept(create(sim
 
     /** By offset, what a read_committed consumer of the source gets. */
     NavigableMap<Long, SimpleRecord> onSource(int partition) {
-return onSource(log(partition));
-}
+        return onSource(log(partition));
+    }
 
-static NavigableMap<Long, SimpleRecord> onSource(SourceLog log) {
-return visible(log.history.values().stream().filter(batch -> !batch.removed()).map(SourceLog.Batch::decode).toList(), log.start);
-}
+    static NavigableMap<Long, SimpleRecord> onSource(SourceLog log) {
+        return visible(
+                log.history.values().stream()
+                        .filter(batch -> !batch.removed())
+                        .map(SourceLog.Batch::decode)
+                        .toList(),
+                log.start);
+    }
 
     NavigableMap<Long, SimpleRecord> onKagami(int partition) {
         mirror.auditor.audit();

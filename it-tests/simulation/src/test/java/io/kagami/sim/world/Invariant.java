@@ -113,13 +113,13 @@ public enum Invariant {
     /** After {@code kagami mirrors salvage}, each record that the source has beyond the stop is in a salvage file. */
     SAVED_TAIL,
     /**
-* Kagami lists and keeps what a mistake has removed from the source, until an operator accepts that, or the source has responded for
-* {@code kept.retention.ms} since.
-*/
-KEPT_UNTIL_ACCEPTED,
-/** After an undo, the source has each earlier record at its offset, each later one once, and the former configs and group offsets. */
-UNDONE,
-/** Every retained or pinned point opens with the records, offsets, configs and ACLs of its time, or names what is behind. */
+     * Kagami lists and keeps what a mistake has removed from the source, until an operator accepts that, or the source has responded for
+     * {@code kept.retention.ms} since.
+     */
+    KEPT_UNTIL_ACCEPTED,
+    /** After an undo, the source has each earlier record at its offset, each later one once, and the former configs and group offsets. */
+    UNDONE,
+    /** Every retained or pinned point opens with the records, offsets, configs and ACLs of its time, or names what is behind. */
     BUCKET_POINT,
     /** No object in the bucket changes, none disappears while a point needs it, and garbage eventually does. */
     BUCKET_OBJECTS,

@@ -148,7 +148,9 @@ public final class StopRunner {
                             mirror.name(),
                             at(log),
                             mirror.executor().nowMs());
-                    await(handover.after(positions.store(part, log, position)), sequence::positionStored);
+                    await(
+                            handover.after(positions.store(part, log, undo.position(position))),
+                            sequence::positionStored);
                 }
                 case EPOCH -> {
                     if (stopEpoch < 0) {

@@ -9,6 +9,7 @@ import io.kagami.log.core.Removal;
 import io.kagami.log.core.Removal.Reason;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.copy.leader.LedPartition;
+import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.failover.leader.LogRefill.Source;
 import io.kagami.mirror.loop.Flow;
@@ -46,6 +47,8 @@ final class UndoSteps {
 
     /** Null unless the log has returned to a point. */
     private Rewind rewound;
+    /** Whether its batches now come from the backup. */
+    private boolean refilled;
 
     /** @param chunks bounds the batches that all partitions hold in memory */
     UndoSteps(
@@ -105,6 +108,11 @@ final class UndoSteps {
                 .thenCompose(refilled -> pad(prefix.logStartOffset()));
     }
 
+    /** The backup's batches may be those of an earlier source topic, so the position of such a log has no leader epoch. */
+    LastPosition position(LastPosition atLogEnd) {
+        return refilled ? atLogEnd.withoutEpoch() : atLogEnd;
+    }
+
     private CompletableFuture<Void> rewind(Rewind point, Position log) {
         boolean grown = point.isPrefixOf(id.topicId(), mirror.journal().cuts(id.topicId(), id.partition()));
         Source backup = new Source(
@@ -119,10 +127,13 @@ final class UndoSteps {
                                     log.endOffset(),
                                     point)
                             .thenCompose(kept -> whole
-                                    ? truncate(point.endOffset(), log)
+                                    ? firstRetained()
+                                            .thenAccept(first -> refilled = first >= 0)
+                                            .thenCompose(known -> truncate(point.endOffset(), log))
                                     : retain(log)
                                             .thenCompose(retained -> refill.run(
-                                                    List.of(backup), point.startOffset(), point.removedOffset())));
+                                                    List.of(backup), point.startOffset(), point.removedOffset()))
+                                            .thenRun(() -> refilled = true));
                 })
                 .thenCompose(done -> pad(point.endOffset()));
     }
@@ -183,11 +194,14 @@ final class UndoSteps {
                         .thenAccept(padded -> {});
     }
 
-    /** Nothing is retained unless the log was about to be emptied. */
+    /** The first retained offset. It is -1 unless an attempt was about to empty the log. */
+    private CompletableFuture<Long> firstRetained() {
+        return refill.chunks().run(() -> refill.read(retained(), 0)
+                .thenApply(first -> first.hasRemaining() ? BatchHeader.baseOffset(first, 0) : -1L));
+    }
+
     private CompletableFuture<Void> rollBack() {
-        return refill.chunks()
-                .run(() -> refill.read(retained(), 0)
-                        .thenApply(first -> first.hasRemaining() ? BatchHeader.baseOffset(first, 0) : -1L))
+        return firstRetained()
                 .thenCompose(start -> start < 0
                         ? completedFuture(null)
                         : refill.run(

@@ -11,6 +11,7 @@ import io.kagami.mirror.peer.PushCalls.BackupStep;
 import io.kagami.mirror.peer.PushCalls.HistoryStep;
 import io.kagami.mirror.peer.PushCalls.SalvageStep;
 import io.kagami.mirror.peer.PushCalls.Survey;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPushes;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -25,6 +26,7 @@ import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
@@ -43,11 +45,12 @@ final class TargetSurvey {
      * What an earlier mirror or push has left.
      *
      * @param known its confirmed offset is the end of what both logs had then
+     * @param refilled whether an undo has since replaced the mirrored batches with those of the backup
      */
-    private record History(long producerId, PushProgress known) {
-        static final History NONE = mirroredTo(0);
+    private record History(long producerId, PushProgress known, boolean refilled) {
+        static final History NONE = mirroredTo(0, false);
 
-        static History mirroredTo(long offset) {
+        static History mirroredTo(long offset, boolean refilled) {
             return new History(
                     Rules.NO_PRODUCER,
                     new PushProgress(
@@ -57,7 +60,8 @@ final class TargetSurvey {
                             offset,
                             0,
                             PushProgress.NO_OWNER,
-                            null));
+                            null),
+                    refilled);
         }
     }
 
@@ -88,23 +92,30 @@ final class TargetSurvey {
             if (earlier != null) {
                 return completedFuture(new History(
                         earlier.target().producerId(),
-                        earlier.partitions().get(id.partition()).truncatedTo(log.endOffset())));
+                        earlier.partitions().get(id.partition()).truncatedTo(log.endOffset()),
+                        false));
             }
-            boolean mirrored = context.mirror()
+            Optional<LocalTopic> mirrored = context.mirror()
                     .cluster()
                     .topic(id.topic())
                     .filter(topic -> topic.sourceTopicId().equals(Uuid.ZERO_UUID)
                             ? topic.topicId().equals(target.topicId())
-                            : topic.sourceTopicId().equals(target.topicId()))
-                    .isPresent();
-            return !mirrored
+                            : topic.sourceTopicId().equals(target.topicId()));
+            return mirrored.isEmpty()
                     ? completedFuture(History.NONE)
                     : context.flow()
                             .on(context.mirror()
                                     .journal()
                                     .readMemory(context.client().cluster().pinned(), id.topicId(), id.partition()))
                             .thenApply(memory -> memory.stopped()
-                                    .map(stop -> History.mirroredTo(Math.min(stop.endOffset(), log.endOffset())))
+                                    .map(stop -> History.mirroredTo(
+                                            Math.min(stop.endOffset(), log.endOffset()),
+                                            stop.epoch() < 0
+                                                    && stop.endOffset() > 0
+                                                    && mirrored.get()
+                                                            .role()
+                                                            .lastStop()
+                                                            .isUndo()))
                                     .orElse(History.NONE));
         });
     }
@@ -134,6 +145,11 @@ final class TargetSurvey {
 
     CompletableFuture<Survey> survey() {
         return history().thenCompose(history -> {
+            if (history.refilled() && !log.isEmpty()) {
+                return result(
+                        history,
+                        StatusCode.PUSH_DIFFERS.of(log.startOffset(), "this cluster has its batches from the backup"));
+            }
             long floor = Math.max(log.startOffset(), context.log(id).view().startOffset());
             return history.equals(History.NONE) ? unrelated(floor) : related(history, floor);
         });
