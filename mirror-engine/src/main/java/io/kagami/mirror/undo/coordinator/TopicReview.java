@@ -240,8 +240,9 @@ record TopicReview(
                             : rewrite.prefix() != null ? rewrite.prefix().startOffset() : start);
             lasts.add(rewrite.rewind() != null ? rewrite.rewind().endOffset() : ends.get(partition));
         }
-        return past.map(state -> new OffsetTargets(starts, lasts, state.offsets(topic), true, state.isAtCut(topic)))
-                .orElseGet(() -> OffsetTargets.afterDeletions(starts, lasts, deletions));
+        OffsetTargets targets = OffsetTargets.afterDeletions(starts, lasts, deletions);
+        return past.map(state -> targets.with(state.offsets(topic), state.isAtCut(topic)))
+                .orElse(targets);
     }
 
     /** The offsets that the source has used since this cluster's copy ends. */

@@ -30,6 +30,7 @@ import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Remedy;
 import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -270,13 +271,10 @@ public final class Undos {
         boolean undone = context.position(name).equals(Optional.of(Position.HANDED_OVER));
         Flow flow = mirror.flow();
         attempts.keySet().removeIf(id -> id.topic().equals(name));
-        return (undone
-                        ? flow.on(mirror.ledger().acknowledge(mirror.name(), plan::settles))
-                        : CompletableFuture.<Void>completedFuture(null))
-                .thenCompose(acknowledged -> flow.each(
-                        undone ? plan.files() : List.<LogRewrite.SavedFile>of(),
-                        1,
-                        file -> mirror.saved().remove(file.node(), file.path()).exceptionally(failure -> {
+        return (undone ? settle(plan) : completedFuture(List.<LogRewrite.SavedFile>of()))
+                .thenCompose(files -> flow.each(files, 1, file -> mirror.saved()
+                        .remove(file.node(), file.path())
+                        .exceptionally(failure -> {
                             LOG.atWarn()
                                     .addKeyValue("file", file)
                                     .addKeyValue("reason", Texts.reason(failure))
@@ -289,5 +287,19 @@ public final class Undos {
                 .thenCompose(pruned -> plans.get(name).equals(Optional.of(plan))
                         ? plans.remove(List.of(name))
                         : completedFuture(null));
+    }
+
+    /** Acknowledges the mistakes, and completes with the files whose records have returned. */
+    private CompletableFuture<List<LogRewrite.SavedFile>> settle(UndoPlan plan) {
+        return context.deletions(List.of(plan.topicId())).thenCompose(deletions -> {
+            List<LogRewrite.SavedFile> files = new ArrayList<>(plan.files());
+            deletions.stream()
+                    .filter(entry -> entry.salvaged() != null && plan.settles(entry) && plan.returnsFromPoint(entry))
+                    .forEach(entry -> files.add(new LogRewrite.SavedFile(
+                            entry.salvaged().broker(), entry.salvaged().path(), entry.firstOffset())));
+            return mirror.flow()
+                    .on(mirror.ledger().acknowledge(mirror.name(), plan::settles))
+                    .thenApply(acknowledged -> files);
+        });
     }
 }

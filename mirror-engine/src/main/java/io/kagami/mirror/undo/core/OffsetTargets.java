@@ -12,15 +12,15 @@ import java.util.function.BinaryOperator;
  * Decides where an undo puts the groups of one topic.
  *
  * @param startOffsets and {@code endOffsets} bound the records that each log has once it is rewritten
- * @param past by group and partition, the offsets to return to
- * @param raises whether a lower offset returns too, as after a mistaken reset
+ * @param past by group and partition, the offsets in the point to return to
+ * @param unread by group and partition, the first record that a deletion has taken and that is back; it applies without a past offset
  * @param restartsUnknown whether a group without a past offset begins at the log start
  */
 public record OffsetTargets(
         List<Long> startOffsets,
         List<Long> endOffsets,
         Map<String, Map<Integer, GroupPosition>> past,
-        boolean raises,
+        Map<String, Map<Integer, GroupPosition>> unread,
         boolean restartsUnknown) {
     /** Each group returns to the first record that a deletion has taken from it, if that record is back. */
     public static OffsetTargets afterDeletions(
@@ -38,7 +38,12 @@ public record OffsetTargets(
                 }
             });
         }
-        return new OffsetTargets(startOffsets, endOffsets, unread, false, false);
+        return new OffsetTargets(startOffsets, endOffsets, Map.of(), unread, false);
+    }
+
+    /** Adds the offsets of a point. */
+    public OffsetTargets with(Map<String, Map<Integer, GroupPosition>> offsets, boolean restarts) {
+        return new OffsetTargets(startOffsets, endOffsets, offsets, unread, restarts);
     }
 
     /**
@@ -50,8 +55,7 @@ public record OffsetTargets(
         Map<Integer, GroupPosition> changes = new TreeMap<>();
         for (int partition = 0; partition < endOffsets.size(); partition++) {
             GroupPosition now = current.get(partition);
-            GroupPosition target =
-                    target(now, past.getOrDefault(group, Map.of()).get(partition), startOffsets.get(partition));
+            GroupPosition target = target(group, partition, now);
             if (target != null) {
                 GroupPosition within = target.below(endOffsets.get(partition), -1);
                 if (now == null
@@ -67,13 +71,16 @@ public record OffsetTargets(
     }
 
     /** Null if the group has no offset, and gets none. */
-    private GroupPosition target(GroupPosition now, GroupPosition before, long startOffset) {
-        if (before == null) {
-            return now != null && restartsUnknown ? at(now, startOffset) : now;
-        } else if (raises) {
+    private GroupPosition target(String group, int partition, GroupPosition now) {
+        GroupPosition before = past.getOrDefault(group, Map.of()).get(partition);
+        if (before != null) {
             return now == null || now.type() == before.type() ? before : now;
+        } else if (now != null && restartsUnknown) {
+            return at(now, startOffsets.get(partition));
         }
-        return now != null && before.offset() < now.offset() ? at(now, before.offset()) : now;
+        // A sync has raised the offset to the log start, even if the group has not moved on the source.
+        GroupPosition first = unread.getOrDefault(group, Map.of()).get(partition);
+        return now != null && first != null && first.offset() < now.offset() ? at(now, first.offset()) : now;
     }
 
     /** The metadata describes another position. */

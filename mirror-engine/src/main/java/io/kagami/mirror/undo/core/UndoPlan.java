@@ -5,6 +5,7 @@ import io.kagami.mirror.push.core.SavedTarget;
 import io.kagami.protocol.ledger.LedgerEntry;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
@@ -94,6 +95,9 @@ public record UndoPlan(
             case UNREAD_DELETED ->
                 entry.firstOffset() < mirroredEnds.get(entry.partition())
                         && (entry.salvaged() == null
+                                || rewindOf(entry)
+                                        .filter(rewind -> entry.lastOffset() >= rewind.startOffset())
+                                        .isPresent()
                                 || files().stream()
                                         .anyMatch(file -> file.node()
                                                         == entry.salvaged().broker()
@@ -101,6 +105,19 @@ public record UndoPlan(
                                                         .equals(entry.salvaged().path())));
             default -> false;
         };
+    }
+
+    /** Whether the point has all records of a deletion that {@link #settles} accepts, so that its file is not needed. */
+    public boolean returnsFromPoint(LedgerEntry deletion) {
+        return rewindOf(deletion)
+                .filter(rewind -> rewind.topicId().equals(deletion.topicId())
+                        && rewind.startOffset() <= deletion.firstOffset()
+                        && deletion.lastOffset() < rewind.endOffset())
+                .isPresent();
+    }
+
+    private Optional<LogRewrite.Rewind> rewindOf(LedgerEntry entry) {
+        return Optional.ofNullable(rewrites.get(entry.partition())).map(LogRewrite::rewind);
     }
 
     /** The name of the pin that keeps the point. */
