@@ -355,12 +355,13 @@ public enum Remedy {
             "Repeat the handover with the names of its topics to wait for it. If the target is lost, `kagami mirrors push NAME --topics TOPICS --off --force` makes the topic writable again"),
     REVIEW_KEPT("Review it with `kagami mirrors kept NAME`"),
     SET_KEPT_RETENTION("Set the mirror config kept.retention.ms, for example to 604800000 for seven days"),
-    UNDO_TO_POINT("To undo bad records or a group reset, add --to with a time before the mistake"),
+    UNDO_TO_POINT(
+            "To undo what it has mirrored, such as bad records, a group reset or a purge, add --to with a time before the mistake"),
     UNDO_AGAIN("Fix the cause, then repeat the undo, which continues where it has ended"),
     SELECT_SHARING_TOPICS("Add them to --topics, or add --force if their transactions may become partial"),
     RECOVER_POINT("If you have a backup, return the topic from it as in docs/operate/backup.md"),
     FAIL_BACK("To return it to Kafka, see docs/mirror/failback.md"),
-    START_NODE("Start that node, or accept the loss of its file, and repeat the undo"),
+    UNDO_WITHOUT_FILE("If the file is lost, add --to with a time before the deletion"),
     CHOOSE_TRANSACTIONS(
             "Add --transactions=skip if they were computed from other topics, or --transactions=append if their producer will not send them again"),
     ADD_DISK_SPACE("Add disk space, mirror fewer topics, or set a later start position");

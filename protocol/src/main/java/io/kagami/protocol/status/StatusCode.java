@@ -1089,10 +1089,7 @@ public enum StatusCode {
             DIFFERS,
             "the topic is created on the target (partitions: {partitions}, replication factor: {replicas})< with {configs}>"),
     PUSH_ORIGIN(DIFFERS, "this cluster's topic has not come from the target, but was {origin}"),
-    UNDO_NOTHING(
-            DIFFERS,
-            "Kagami has no records or configs of the topic that a mistake on the source has removed",
-            Remedy.UNDO_TO_POINT),
+    UNDO_NOTHING(DIFFERS, "Kagami keeps nothing that the source's topic has lost", Remedy.UNDO_TO_POINT),
     UNDO_OF_STOPPED(
             DIFFERS,
             "the topic has been failed over, so applications may be using it on this cluster",
@@ -1100,9 +1097,7 @@ public enum StatusCode {
     UNDO_IMPOSSIBLE(DIFFERS, "the topic cannot be undone: {reason}", Remedy.RECOVER_POINT),
     UNDO_NO_POINT(DIFFERS, "no point of the backup can be used: {reason}"),
     UNDO_FILE_UNAVAILABLE(
-            DIFFERS,
-            "the deleted records are in a file on node {node}, which cannot be read: {reason}",
-            Remedy.START_NODE),
+            DIFFERS, "the file with the deleted records cannot be read: {reason}", Remedy.UNDO_WITHOUT_FILE),
     UNDO_SHARES_TRANSACTIONS(TEARS, "the same transactional producers write to {others}", Remedy.SELECT_SHARING_TOPICS),
     UNDO_UNFINISHED(
             DIFFERS,
@@ -1112,8 +1107,7 @@ public enum StatusCode {
     UNDO_STEP(DIFFERS, "step {number} of {steps}: {step}< ({detail})>"),
     UNDO_APPLICATIONS(
             DIFFERS, "stop the topic's producers< and all members of the groups {groups}>; the undo waits for that"),
-    UNDO_RESTORES(
-            DIFFERS, "the topic {mistake} on the source; records that return at their offsets: <{bound} >{records}"),
+    UNDO_RESTORES(DIFFERS, "the source's topic {mistake}; records that return at their offsets: <{bound} >{records}"),
     UNDO_APPENDS(
             DIFFERS,
             "records that were written to the source since, and that follow at new offsets: <{bound} >{records}"),
@@ -1132,7 +1126,16 @@ public enum StatusCode {
             DIFFERS, "Kagami keeps its longer history and its own retention, and the source gets only what it retains"),
     UNDO_RECREATES(
             DIFFERS,
-            "the source's topic is deleted and created again, unless it lacks nothing; its ID and the placement of its replicas change"),
+            "if records must return or leave, the source's topic is deleted and created again, with a new ID and a new placement of its replicas"),
+    UNDO_UNSAVED(
+            DIFFERS,
+            "Kagami saves deleted records only if a group has not read them, and has saved none of the partitions {partitions}; if those have lost records too, undo with --to"),
+    UNDO_LACKS_SETTINGS(
+            DIFFERS,
+            "Kagami does not know the old topic's replication factor or excluded configs, such as min.insync.replicas; check them on the source afterwards"),
+    UNDO_MARKERS(
+            DIFFERS,
+            "the topic gets transaction markers, which kafka-python 2.0.2 delivers as records, and on which @platformatic/kafka 1.35.0 can crash"),
     UNDONE(DIFFERS, "the source has the records and the group offsets; start the topic's applications there"),
     TAIL_APPENDED(
             DIFFERS,

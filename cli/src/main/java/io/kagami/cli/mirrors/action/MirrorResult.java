@@ -76,8 +76,7 @@ public record MirrorResult(
             (dryRun
                             ? heading(
                                     "Dry run, nothing was changed. ",
-                                    "The command would have "
-                                            + (verb.equals(Change.RECOVER.verb) ? "recovered" : lowerCase),
+                                    "The command would have " + participle(verb),
                                     done.stream()
                                             .filter(topic -> !ChangeScreen.has(topic, StatusCode.NOTHING_TO_STOP))
                                             .toList())
@@ -89,6 +88,13 @@ public record MirrorResult(
                     "No topic matches; none was " + (plan ? "changed" : lowerCase) + " in mirror " + mirror + ".");
         }
         return ok ? ExitCode.DONE : ExitCode.FAILED;
+    }
+
+    private static String participle(String verb) {
+        if (verb.equals(Change.RECOVER.verb)) {
+            return "recovered";
+        }
+        return verb.equals(Change.UNDO.verb) ? "undone the mistake in" : verb.toLowerCase(Locale.ROOT);
     }
 
     /** Prints a dry run before a prompt. Warnings and refusals come last, where they cannot scroll away. */

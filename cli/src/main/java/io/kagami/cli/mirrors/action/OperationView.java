@@ -12,6 +12,7 @@ import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -36,6 +37,7 @@ public final class OperationView {
     private final LivePanel panel;
     private volatile List<String> announcement = List.of();
     private Long printedAtMs;
+    private String printed;
     private boolean closed;
 
     /** @param shown the topics whose lag is shown below the bar of a drain or handover */
@@ -61,6 +63,10 @@ public final class OperationView {
         String label =
                 state.charAt(0) + state.substring(1).toLowerCase(Locale.ROOT).replace('_', ' ');
         String count = (operation.total() == 0 ? "" : topics(operation) + " topics, ") + "id " + operation.id();
+        if (operation.waitingFor() != null && operation.waitingFor().is(StatusCode.UNDO_STEP)) {
+            showStep(label, operation, nowMs);
+            return;
+        }
         if (!live) {
             Notice reason = operation.waitingFor();
             print(
@@ -83,11 +89,30 @@ public final class OperationView {
         draw(lines);
     }
 
+    /** The topics of an undo finish together, so its steps are its progress. */
+    private synchronized void showStep(String label, MirrorOperation operation, long nowMs) {
+        String step = Printable.text(operation.waitingFor().text());
+        if (live) {
+            List<String> lines = new ArrayList<>(announcement);
+            lines.add(label + ", id " + operation.id());
+            lines.addAll(TextFit.wrap(
+                    Character.toUpperCase(step.charAt(0)) + step.substring(1),
+                    screen.size().get().panelColumns(),
+                    REASON_LINES_MAX,
+                    screen.unicode()));
+            draw(lines);
+        } else {
+            String line = label + ": " + step;
+            print(line, nowMs, line.equals(printed) ? LINE_MS : OUTAGE_LINE_MS);
+        }
+    }
+
     private synchronized void print(String line, long nowMs, long intervalMs) {
         if (printedAtMs == null) {
             printedAtMs = nowMs;
         } else if (!closed && nowMs - printedAtMs >= intervalMs) {
             printedAtMs = nowMs;
+            printed = line;
             screen.err().println(line);
         }
     }

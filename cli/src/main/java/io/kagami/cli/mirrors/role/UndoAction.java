@@ -2,18 +2,22 @@ package io.kagami.cli.mirrors.role;
 
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.Change;
+import io.kagami.cli.mirrors.action.ChangeScreen;
 import io.kagami.cli.mirrors.action.MirrorResult;
 import io.kagami.cli.mirrors.action.OperationAction;
 import io.kagami.cli.mirrors.action.OperationView;
 import io.kagami.cli.option.TimeoutConverter;
+import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Screen;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.command.Times;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.status.MirrorOperation;
+import io.kagami.protocol.status.StatusCode;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.List;
@@ -84,7 +88,22 @@ public final class UndoAction extends OperationAction {
     @Override
     protected Optional<String> consequence() {
         return Optional.of(
-                "The source's topics are written anew from Kagami's copy. Their applications must be stopped until the command has succeeded.");
+                "Kagami rewrites the source's topics from its copy. Keep their applications stopped until the command has succeeded.");
+    }
+
+    /** The mirror's description does not explain a refusal. */
+    @Override
+    protected Answer outcome(MirrorResponse response) {
+        Answer answer = super.outcome(response);
+        List<TopicResult> refused = new ChangeScreen(response).refused();
+        if (refused.isEmpty()) {
+            return answer;
+        }
+        return refused.stream()
+                        .allMatch(
+                                topic -> ChangeScreen.has(topic, StatusCode.UNDO_NOT_BEGUN, StatusCode.UNDO_UNFINISHED))
+                ? answer.next("Once that is fixed", afterDryRun(response))
+                : answer.next("To see what can be undone", suggest("kept", List.of(mirror), ""));
     }
 
     /** A relative time would mean a later point by then. */
@@ -115,7 +134,7 @@ public final class UndoAction extends OperationAction {
         OperationView view = new OperationView(screen, json, mirror, topic -> false);
         if (!dryRun) {
             view.announce(
-                    "Stop the topics' producers and consumers now. Ctrl-C does not cancel the undo; 'kagami mirrors pause' does.");
+                    "Stop the topics' producers and consumers now. Ctrl-C does not cancel the undo. Until its step 2, 'kagami mirrors pause' does.");
         }
         return view;
     }

@@ -77,6 +77,17 @@ public record PushCost(long offsets, long bytes, long leading, long holes, long 
         return notices;
     }
 
+    public PushCost withLeading(long offsets) {
+        return new PushCost(this.offsets, bytes, offsets, holes, holeRuns, extrapolatedHoles);
+    }
+
+    /** Those of the {@link #notices} whose work takes at least a second. */
+    public List<Notice> delays() {
+        return notices(0).stream()
+                .filter(notice -> Double.parseDouble(notice.values().getOrDefault("seconds", "0")) >= 1)
+                .toList();
+    }
+
     public String holeSeconds() {
         return rounded(holes / MARKERS_PER_SECOND + holeRuns / MARKER_REQUESTS_PER_SECOND);
     }

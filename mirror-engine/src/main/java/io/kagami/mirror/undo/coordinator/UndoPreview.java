@@ -68,17 +68,26 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
                 .thenAccept(groups -> notices.addAll(TopicResults.naming(StatusCode.UNDO_REWINDS, groups)))
                 .thenCompose(named -> context.target().groups(topic()))
                 .thenApply(groups -> {
-                    notices.addAll(effects(cost));
+                    // A full screen omits the last notices.
                     notices.add(StatusCode.UNDO_APPLICATIONS
                             .of()
                             .with("groups", groups.isEmpty() ? null : Texts.named(groups.keySet(), Printable::of)));
+                    notices.addAll(effects());
+                    notices.addAll(costs(cost));
                     return notices;
                 });
     }
 
-    private List<Notice> effects(PushCost cost) {
+    private List<Notice> effects() {
         List<Notice> notices = new ArrayList<>();
         UndoTarget.State source = review.source();
+        if (source.topic().exists()) {
+            notices.add(StatusCode.UNDO_RECREATES.of());
+        }
+        List<String> unsaved = unsaved();
+        if (!unsaved.isEmpty()) {
+            notices.add(StatusCode.UNDO_UNSAVED.of(Texts.some(unsaved)));
+        }
         if (review.past().isEmpty() && review.newerOffsets() > 0) {
             notices.add(counted(StatusCode.UNDO_APPENDS.of(review.newerOffsets()), new RemovalCount(0, false)));
             if (source.logs().size() != topic().partitions()) {
@@ -98,12 +107,36 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
         if (context.target().keepsHistory(topic(), source)) {
             notices.add(StatusCode.UNDO_KEEPS_HISTORY.of());
         }
-        if (source.topic().exists()) {
-            notices.add(StatusCode.UNDO_RECREATES.of());
+        if (review.mistake().filter(Mistake::replacesTopic).isPresent()) {
+            notices.add(StatusCode.UNDO_LACKS_SETTINGS.of());
         }
-        notices.addAll(cost.notices(topic().partitions()).stream()
-                .filter(notice -> !notice.is(StatusCode.PUSH_BACKLOG))
-                .toList());
+        return notices;
+    }
+
+    /** The partitions that may have lost records, although only others have a salvage file. */
+    private List<String> unsaved() {
+        if (plan.files().isEmpty()
+                || review.mistake().filter(Mistake.DELETE_RECORDS::equals).isEmpty()) {
+            return List.of();
+        }
+        List<Long> starts = review.offsetTargets(plan).startOffsets();
+        return IntStream.range(0, starts.size())
+                .filter(partition ->
+                        starts.get(partition) > 0 && !plan.rewrites().containsKey(partition))
+                .mapToObj(Integer::toString)
+                .toList();
+    }
+
+    /** @param present that of the logs before they are rewritten, which moves their starts */
+    private List<Notice> costs(PushCost present) {
+        long leading = context.target().keepsHistory(topic(), review.source())
+                ? present.leading()
+                : review.offsetTargets(plan).startOffsets().stream()
+                        .mapToLong(Long::longValue)
+                        .sum();
+        List<Notice> notices = new ArrayList<>(present.withLeading(leading).delays());
+        // The stop ends each log with a marker.
+        notices.add(StatusCode.UNDO_MARKERS.of());
         return notices;
     }
 
@@ -177,7 +210,7 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
                                 .thenApply(batches -> add(scan, batches, endOffset)))
                 .handle((scan, failure) -> {
                     if (failure != null) {
-                        throw new Halt(StatusCode.UNDO_FILE_UNAVAILABLE.of(file.node(), Texts.reason(failure)));
+                        throw new Halt(StatusCode.UNDO_FILE_UNAVAILABLE.of(Texts.reason(failure)));
                     }
                     return scan.ended() || scan.offset() >= endOffset
                             ? scan.count()

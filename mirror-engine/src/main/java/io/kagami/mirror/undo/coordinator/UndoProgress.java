@@ -36,9 +36,9 @@ final class UndoProgress {
     enum Step {
         WAIT("waiting for the applications to stop"),
         STOP("preparing Kagami's copy"),
-        APPEND("appending the source's newer records"),
+        APPEND("copying any newer records from the source"),
         PUSH("writing the records to the source"),
-        HANDOVER("comparing them, and setting the configs and group offsets");
+        HANDOVER("comparing the records, and setting the configs and group offsets");
 
         private final String doing;
 
@@ -72,7 +72,7 @@ final class UndoProgress {
 
     Notice notice() {
         return StatusCode.UNDO_STEP
-                .of(step.ordinal() + 1, Step.values().length, step.doing)
+                .of(List.of(Step.values()).indexOf(step) + 1, Step.values().length, step.doing)
                 .with("detail", detail);
     }
 

@@ -56,6 +56,15 @@ final class UndoRun {
             StatusCode.HANDOVER_SKIPS_GROUPS,
             StatusCode.PUSH_CONFIGS_CHANGED);
 
+    /** What only the preview says. */
+    private static final List<StatusCode> FORECASTS = List.of(
+            StatusCode.UNDO_APPLICATIONS,
+            StatusCode.UNDO_RECREATES,
+            StatusCode.UNDO_APPENDS,
+            StatusCode.UNDO_MARKERS,
+            StatusCode.PUSH_ADVANCES,
+            StatusCode.PUSH_HOLES);
+
     private final UndoContext context;
     private final MirrorContext mirror;
     private final Operation operation;
@@ -463,10 +472,8 @@ final class UndoRun {
     }
 
     private Notice[] outcome(String name, List<Notice> notices) {
-        Stream<Notice> past = notices.stream()
-                .filter(notice -> !notice.is(StatusCode.UNDO_APPLICATIONS)
-                        && !notice.is(StatusCode.UNDO_RECREATES)
-                        && !notice.is(StatusCode.UNDO_APPENDS));
+        Stream<Notice> past =
+                notices.stream().filter(notice -> FORECASTS.stream().noneMatch(notice::is));
         Stream<Notice> added = Stream.ofNullable(appended.get(name))
                 .filter(records -> records > 0)
                 .map(StatusCode.UNDO_APPENDS::of);

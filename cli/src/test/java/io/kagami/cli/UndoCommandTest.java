@@ -1,0 +1,67 @@
+package io.kagami.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.MirrorOperation;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Test;
+
+class UndoCommandTest {
+    private final ShellRun shell = new ShellRun();
+
+    private void respond(Errors error, Notice cause) {
+        MirrorResponse response =
+                new MirrorResponse((short) 0, null, List.of(TopicResult.of("orders", error, cause)), List.of());
+        shell.cluster.answers.put(PrivateApi.UNDO_MIRROR_TOPICS, response);
+        shell.cluster.dryRun = CompletableFuture.completedFuture(response);
+    }
+
+    private int undo(String options) {
+        return shell.run(("mirrors undo prod --topics orders " + options).split(" "));
+    }
+
+    @Test
+    void aDryRunSaysWhatItWouldHaveDone() {
+        respond(Errors.NONE, StatusCode.UNDO_RECREATES.of());
+        assertThat(undo("--dry-run")).isZero();
+        assertThat(shell.out()).containsIgnoringWhitespaces("would have undone the mistake in 1 topic");
+    }
+
+    @Test
+    void aTerminalShowsTheStepInsteadOfABarAndTheLag() {
+        respond(Errors.NONE, StatusCode.UNDONE.of());
+        shell.live = true;
+        shell.cluster.pollsBeforeResponse.set(2);
+        MirrorOperation running = new MirrorOperation(
+                "a",
+                MirrorOperation.Kind.UNDO,
+                0,
+                MirrorOperation.State.UNDOING,
+                0,
+                1,
+                0,
+                null,
+                StatusCode.UNDO_STEP.of(4, 5, "writing"));
+        shell.cluster.answers.put(
+                PrivateApi.DESCRIBE_MIRROR_OPERATIONS,
+                new DescribeMirrorOperationsResponse((short) 0, null, List.of(running)));
+        assertThat(undo("--yes")).isZero();
+        assertThat(shell.out()).contains("Step 4 of 5: writing").doesNotContain("0%", "LAG");
+    }
+
+    @Test
+    void anUnfinishedUndoSuggestsTheSameTimeAgain() {
+        respond(Errors.INVALID_REQUEST, StatusCode.UNDO_UNFINISHED.of());
+        shell.live = true;
+        assertThat(undo("--yes --to 2025-01-31T08:00:00Z")).isOne();
+        assertThat(shell.out()).contains("mirrors undo prod --topics orders --to 2025-01-31T08:00:00");
+    }
+}
