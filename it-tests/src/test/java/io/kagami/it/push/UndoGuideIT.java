@@ -19,6 +19,7 @@ import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.KeptItem;
+import io.kagami.protocol.status.StatusCode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -165,9 +166,7 @@ class UndoGuideIT {
     void deletedRecordsReturnAndTheGroupThatSkippedThemMovesBack() {
         Topic topic = new Topic(PROD, "purged");
         List<VisibleRecord> records = topic.mirror(CONFIGS, KEYS);
-        Fill.get(admin.deleteRecords(topic.each(partition -> RecordsToDelete.beforeOffset(200)))
-                .all());
-        topic.awaitRemoval(nodes.bootstrap());
+        topic.deleteRecords();
         topic.commit(RECORDS);
         topic.awaitKept();
 
@@ -291,13 +290,19 @@ class UndoGuideIT {
 
     @Test
     @ResourceLock(PROCESSES)
-    void aTopicReturnsAfterItsLeaderHasLostItsDisk() {
+    void topicsReturnAfterTheirLeaderHasLostItsDisk() {
         Topic topic = new Topic(PROD, "wiped");
         List<VisibleRecord> records = topic.mirror(CONFIGS, KEYS);
         List<VisibleRecord> newer = topic.recreate();
+        Topic purged = new Topic(PROD, "unsaved");
+        List<VisibleRecord> deleted = purged.mirror(CONFIGS, KEYS);
+        Instant before = awaitPoint();
+        purged.deleteRecords();
         int coordinator = nodes.leader(STATE_TOPIC, 0);
-        assertThat(nodes.partitions(topic.name()))
-                .anyMatch(partition -> partition.leader().id() == coordinator);
+        for (Topic each : List.of(topic, purged)) {
+            assertThat(nodes.partitions(each.name()))
+                    .anyMatch(partition -> partition.leader().id() == coordinator);
+        }
 
         nodes.wipe(coordinator);
         nodes.start();
@@ -305,6 +310,15 @@ class UndoGuideIT {
 
         topic.assertUndone(topic.assertAppended(kafka.bootstrap(), records, newer), CONFIGS);
         heal();
+
+        // A salvage file was on the lost disk, so only the backup has those records.
+        try (Operator operator = new Operator(nodes.node(1).bootstrap())) {
+            assertThat(operator.tell(PrivateApi.UNDO_MIRROR_TOPICS, PROD, purged.name()))
+                    .flatMap(Pushes::codes)
+                    .containsExactly(StatusCode.UNDO_FILE_UNAVAILABLE);
+        }
+        purged.goBack(before);
+        purged.assertUndone(deleted, CONFIGS);
     }
 
     @Test
@@ -395,6 +409,12 @@ class UndoGuideIT {
             commit(7);
             awaitKept();
             return newer;
+        }
+
+        void deleteRecords() {
+            Fill.get(admin.deleteRecords(each(partition -> RecordsToDelete.beforeOffset(200)))
+                    .all());
+            awaitRemoval(nodes.bootstrap());
         }
 
         void shortenRetention() {
