@@ -8,6 +8,7 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.StatusCode;
 import java.util.HexFormat;
 import java.util.List;
@@ -34,8 +35,7 @@ final class AcceptanceEntries {
                         -1,
                         HexFormat.fromHexDigitsToLong(Printable.digest(row.ids().toString()), 0, 12),
                         row.bytes(),
-                        row.cause().text() + " (records: " + row.recordsText() + "); " + who + " "
-                                + row.cause().effect(),
+                        summary(row, who),
                         null,
                         null))
                 .map(entry -> ledger.add(entry).toCompletableFuture())
@@ -46,8 +46,14 @@ final class AcceptanceEntries {
         return TopicResults.plus(
                 TopicResults.ok(topic),
                 Rows.of(items).stream()
-                        .map(row ->
-                                StatusCode.KEPT_ACCEPTED.of(row.cause().text()).with("kind", row.cause()))
+                        .map(row -> StatusCode.KEPT_ACCEPTED
+                                .of(summary(row, "Kagami"))
+                                .with("kind", row.cause()))
                         .toList());
+    }
+
+    private static String summary(KeptItem row, String who) {
+        return row.cause().text() + " (records: " + row.recordsText() + "); " + who + " "
+                + row.cause().effect();
     }
 }

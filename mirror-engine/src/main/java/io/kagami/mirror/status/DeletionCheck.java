@@ -70,6 +70,9 @@ public interface DeletionCheck {
     /** Whether the topic has the name of a repartition topic, and its groups, if any are known, include the application of that name. */
     CompletionStage<Boolean> isPurgedByStreams(Deletion deletion);
 
+    /** The Kafka Streams application that has read all of a deletion in its repartition topic, with its offset; otherwise empty. */
+    CompletionStage<Map<String, Long>> findPurgingApplication(Deletion deletion);
+
     /** For handed-over records that are not copied back yet. It saves nothing, and names the groups unless the deletion is ordinary. */
     CompletionStage<Optional<Mistake>> findMistakeInCopyBack(Deletion deletion);
 }

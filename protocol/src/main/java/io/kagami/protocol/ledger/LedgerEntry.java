@@ -16,7 +16,8 @@ import org.apache.kafka.common.Uuid;
  * @param action what was done, a sentence
  * @param salvaged where the bytes are, or null
  * @param object the key of the lost object if a {@code DAMAGED} entry is about offloaded batches, or null
- * @param groups for an {@code UNREAD_DELETED} entry, the first unread offset of each group that the deletion has passed
+ * @param groups for an {@code UNREAD_DELETED} entry, the first unread offset of each group that the deletion has passed; for a
+ *     {@code RETENTION_GAP}, the Kafka Streams application that had read the records before it purged them
  */
 public record LedgerEntry(
         long timeMs,
@@ -131,7 +132,10 @@ public record LedgerEntry(
 
     /** Whether an operator must review it. Any other entry counts as acknowledged from the start. */
     public boolean needsDecision() {
-        return kind != Kind.ACCEPTED && kind != Kind.SOURCE_RECREATED && kind != Kind.GROUP_REWOUND;
+        return kind != Kind.ACCEPTED
+                && kind != Kind.SOURCE_RECREATED
+                && kind != Kind.GROUP_REWOUND
+                && (kind != Kind.RETENTION_GAP || groups.isEmpty());
     }
 
     /** Whether a command has found that the copy differs or may differ. Such an entry fails a check until it is repaired or acknowledged. */

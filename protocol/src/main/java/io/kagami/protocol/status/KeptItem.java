@@ -37,6 +37,8 @@ public record KeptItem(
         RECORDS_HELD("removed on the source", "removes the records"),
         HELD_AFTER_FAILOVER("held since before the failover", "lets retention and compaction run again"),
         RETENTION_GAP("halted at a retention gap", "removes the records before the gap, and resumes mirroring"),
+        /** The log that a retention gap has emptied, if no group needed it. */
+        BEFORE_GAP("removed at a retention gap"),
         UNREAD_DELETED("deleted before they were read"),
         SOURCE_TRUNCATED("lost in an election on the source"),
         /** By a restore, a recopy or a consistent failover. */
@@ -97,9 +99,9 @@ public record KeptItem(
         return switch (expiry) {
             case IMMINENT, SCHEDULED ->
                 Instant.ofEpochSecond(expiresAtMs / 1000).toString();
-            case STOPPED -> "accepted (expiry stopped)";
-            case EXEMPT -> "accepted (exempt)";
-            case NEVER, UNKNOWN -> "accepted";
+            case STOPPED -> "you decide (expiry stopped)";
+            case EXEMPT -> "you decide (exempt)";
+            case NEVER, UNKNOWN -> "you decide";
         };
     }
 

@@ -65,11 +65,12 @@ public final class KeptAction extends MirrorAction {
         return list.gaps().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
     }
 
-    /** It names one topic, because each needs its own decision. */
+    /** It names one topic, because each needs its own decision. A recreated topic comes first, because it cannot wait. */
     private Optional<String> command(KeptList list, String label, String subcommand, Predicate<KeptItem> applies) {
         return list.items().stream()
                 .filter(applies)
-                .max(Comparator.comparing(KeptItem::undoable))
+                .max(Comparator.comparing((KeptItem item) -> item.cause() == KeptItem.Cause.RECREATED)
+                        .thenComparing(KeptItem::undoable))
                 .map(item -> TerminalText.escape(label
                         + suggest(
                                 subcommand,

@@ -21,8 +21,9 @@ import java.util.Map;
  * The kept items as a table and as JSON.
  *
  * @param mirror empty for the salvage files that belong to no mirror
+ * @param allTopics whether no option has selected topics
  */
-record KeptList(String mirror, List<KeptItem> items, List<Notice> gaps) {
+record KeptList(String mirror, boolean allTopics, List<KeptItem> items, List<Notice> gaps) {
     static KeptList read(Wire wire, String mirror, TopicOptions selection) {
         List<String> topics = selection.topics().isEmpty() ? List.of("all") : selection.topics();
         ListKeptRecordsResponse response = wire.mirrors(
@@ -33,7 +34,11 @@ record KeptList(String mirror, List<KeptItem> items, List<Notice> gaps) {
                 response.errorCode(),
                 response.errorMessage(),
                 "Cannot list the kept records" + (mirror.isEmpty() ? "" : " of mirror " + mirror));
-        return new KeptList(mirror, response.items(), response.gaps());
+        return new KeptList(
+                mirror,
+                topics.equals(List.of("all")) && selection.exclude().isEmpty(),
+                response.items(),
+                response.gaps());
     }
 
     /** The arguments that name the mirror in a suggested command. */
@@ -45,13 +50,18 @@ record KeptList(String mirror, List<KeptItem> items, List<Notice> gaps) {
         if (items.isEmpty()) {
             String none = mirror.isEmpty()
                     ? "No selected salvage file is without a mirror. To list what a mirror keeps, give its name."
-                    : "Mirror " + mirror + " keeps nothing of these topics that its source lacks.";
+                    : "Mirror " + mirror + " keeps no records" + (allTopics ? "" : " of these topics")
+                            + " that its source has removed.";
             return screen.fit(gaps.isEmpty() ? none : "Nothing was found on the nodes that have responded.");
         }
         Table table = new Table("TOPIC", "WHY", "RECORDS", "SIZE", "UNTIL");
         items.forEach(item -> table.row(
                 item.topic(), item.cause().text(), item.recordsText(), Numbers.bytes(item.bytes()), item.untilText()));
         List<String> notes = new ArrayList<>();
+        items.stream()
+                .filter(item -> item.cause() == KeptItem.Cause.RECREATED)
+                .forEach(item -> notes.add(
+                        item.topic() + ": the new topic is not mirrored until the change is undone or accepted."));
         items.stream()
                 .filter(item -> item.detail() != null)
                 .forEach(item -> notes.add(item.topic() + ": " + item.detail() + "."));
@@ -63,6 +73,9 @@ record KeptList(String mirror, List<KeptItem> items, List<Notice> gaps) {
         if (items.stream().anyMatch(item -> item.expiry() == KeptItem.Expiry.STOPPED)) {
             notes.add(
                     "So much of the mirror is affected at once that these changes do not expire. Undo or accept them.");
+        }
+        if (items.stream().anyMatch(item -> item.expiresAtMs() >= 0)) {
+            notes.add("At the time under UNTIL, Kagami accepts the change by itself and deletes the kept records.");
         }
         List<String> lines = new ArrayList<>(table.lines());
         if (!notes.isEmpty()) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.status.KeptItem;
 import io.kagami.sim.world.NodeFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -427,6 +428,31 @@ class UnreadDeletionTest extends PartitionScenarios {
             deleteDuring(Absence.DRILL, 15);
             assertThat(ranges(LedgerEntry.Kind.UNREAD_DELETED)).isEqualTo(unread);
             assertThat(ranges(LedgerEntry.Kind.RETENTION_GAP)).isEqualTo("10-14");
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "billing-by-key-repartition, LAG, 15, false",
+        "billing-by-key-repartition, PAUSE, 15, false",
+        "billing-by-key-repartition, LAG, 14, true",
+        "other-by-key-repartition, LAG, 15, true",
+        "t0, LAG, 15, true"
+    })
+    void aGapNeedsNoDecisionIfKafkaStreamsHasPurgedWhatItHadRead(
+            String name, Absence absence, long committed, boolean loss) {
+        topic = name;
+        simulate(() -> {
+            commit(GROUP, 2);
+            begin();
+            commit(GROUP, committed);
+            deleteDuring(absence, 15);
+            assertThat(ranges(LedgerEntry.Kind.RETENTION_GAP)).isEqualTo("10-14");
+            assertThat(world.ledger().stream().anyMatch(LedgerEntry::needsDecision))
+                    .isEqualTo(loss);
+            assertThat(world.operator.kept(topic).items())
+                    .extracting(KeptItem::cause)
+                    .isEqualTo(loss ? List.of(KeptItem.Cause.BEFORE_GAP) : List.of());
         });
     }
 

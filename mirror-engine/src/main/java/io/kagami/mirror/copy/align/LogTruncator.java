@@ -48,6 +48,8 @@ final class LogTruncator {
      * @param why the reason in the ledger entry
      * @param allReplicas whether to wait for out-of-sync replicas too
      * @param mistake gets a ledger entry of its own, with the same salvage file
+     * @param readBy for a retention gap, the application that had read its records before it purged them
+     * @param salvages false if the source's deletion of the removed records was an ordinary purge
      */
     record Plan(
             Removal removal,
@@ -56,9 +58,11 @@ final class LogTruncator {
             long rewindTo,
             String why,
             boolean allReplicas,
-            Optional<Mistake> mistake) {
+            Optional<Mistake> mistake,
+            Map<String, Long> readBy,
+            boolean salvages) {
         Plan(Removal removal, Extent reported, long mark, long rewindTo, String why, boolean allReplicas) {
-            this(removal, reported, mark, rewindTo, why, allReplicas, Optional.empty());
+            this(removal, reported, mark, rewindTo, why, allReplicas, Optional.empty(), Map.of(), true);
         }
 
         Kind kind() {
@@ -386,7 +390,7 @@ final class LogTruncator {
 
     private CompletionStage<Optional<Salvaged>> salvage(PartitionAlignment part, Plan plan, Position at) {
         Removal.Extent removed = at.extentOf(plan.removal());
-        return mirror.config().salvage() && !removed.isEmpty()
+        return mirror.config().salvage() && plan.salvages() && !removed.isEmpty()
                 ? mirror.local().salvage(part.id(), removed.startOffset(), removed.endOffset())
                 : CompletableFuture.completedFuture(Optional.empty());
     }
@@ -407,6 +411,7 @@ final class LogTruncator {
                                 ? -1
                                 : salvaged.map(Salvaged::bytes).orElse(-1L),
                         plan.why() + kept,
-                        salvaged.orElse(null));
+                        salvaged.orElse(null))
+                .withGroups(plan.readBy());
     }
 }

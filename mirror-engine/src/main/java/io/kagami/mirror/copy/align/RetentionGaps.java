@@ -12,6 +12,7 @@ import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.StreamsTopics;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.LeaderEvents;
@@ -24,12 +25,14 @@ import io.kagami.mirror.status.DeletionCheck.Deletion;
 import io.kagami.mirror.status.DeletionCheck.Mistake;
 import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.mirror.status.RetentionCheck.Verdict;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.records.RecordSlices;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -309,11 +312,28 @@ final class RetentionGaps {
                         gap.retry().accept("the source's deletion cannot be reviewed: " + Texts.reason(failure))));
     }
 
+    /** Kafka Streams purges a record right after it has read it, so any restart can leave a gap in a repartition topic. That is no loss. */
+    private void findReader(Gap gap, Consumer<Map<String, Long>> then) {
+        if (!StreamsTopics.isRepartition(gap.id().topic())) {
+            then.accept(Map.of());
+            return;
+        }
+        mirror.onLoop(
+                deletions.findPurgingApplication(new Deletion(gap.id(), gap.firstMissing(), gap.sourceStart(), -1)),
+                gap.ifCurrent(then),
+                gap.ifCurrent(failure ->
+                        gap.retry().accept("the source's deletion cannot be reviewed: " + Texts.reason(failure))));
+    }
+
     private void restartAt(Gap gap, long offset, Optional<Mistake> mistake) {
+        findReader(gap, readBy -> restartAt(gap, offset, mistake, mistake.isEmpty() ? readBy : Map.of()));
+    }
+
+    private void restartAt(Gap gap, long offset, Optional<Mistake> mistake, Map<String, Long> readBy) {
         Removal.Extent missing = new Removal.Extent(gap.firstMissing(), offset);
         String why = missing.isEmpty()
                 ? ""
-                : report(gap, offset).cause()
+                : report(gap, offset, readBy)
                         + "; the destination log was emptied and restarts at the source log start offset"
                         + mistake.map(found -> "; " + found.cause()).orElse("");
         // The start offset is the mark, because the gap may have grown after a crash.
@@ -324,16 +344,27 @@ final class RetentionGaps {
                 -1,
                 why,
                 false,
-                mistake.filter(found -> mirror.cluster().supports(Feature.LAST_COPY)));
+                mistake.filter(found -> mirror.cluster().supports(Feature.LAST_COPY)),
+                readBy,
+                // Before a command's alignment, the log may have records that the source never had.
+                readBy.isEmpty()
+                        || Lifecycle.firstAlignment(gap.part().owner().state())
+                        || planner.permitted(gap.part(), Permit.TRUNCATE_LOCAL));
         planner.run(gap.part(), gap.current(), plan, () -> {
-            if (!missing.isEmpty()) {
+            if (!missing.isEmpty() && readBy.isEmpty()) {
                 mirror.meters().retentionGap(offset - gap.firstMissing());
             }
             continueAt(gap, offset);
         });
     }
 
-    private Notice report(Gap gap, long endOffset) {
+    private String report(Gap gap, long endOffset, Map<String, Long> readBy) {
+        gap.part().fetch().onUncopied(gap.firstMissing(), endOffset);
+        if (!readBy.isEmpty()) {
+            return "Kafka Streams application " + Texts.named(readBy.keySet(), Printable::of)
+                    + " had read and purged offsets " + gap.firstMissing() + " to " + (endOffset - 1)
+                    + " before they were copied, which is no loss";
+        }
         LOG.atWarn()
                 .addKeyValue("mirror", mirror.name())
                 .addKeyValue("topic", gap.id().topic())
@@ -343,8 +374,7 @@ final class RetentionGaps {
                 .log("Retention gap: mirroring continues at the source log start offset");
         Notice cause = StatusCode.RETENTION_GAP.of(gap.firstMissing(), endOffset - 1);
         gap.part().onRetentionGap(cause);
-        gap.part().fetch().onUncopied(gap.firstMissing(), endOffset);
-        return cause;
+        return cause.cause();
     }
 
     /** The source serves the batch that contains its log start offset whole, so the missing offsets end where that batch begins. */
@@ -367,6 +397,10 @@ final class RetentionGaps {
             continueAt(gap, endOffset);
             return;
         }
+        findReader(gap, readBy -> keepLog(gap, endOffset, readBy));
+    }
+
+    private void keepLog(Gap gap, long endOffset, Map<String, Long> readBy) {
         mirror.onLoop(
                 mirror.local().openTransactions(gap.id()),
                 gap.ifCurrent(open -> {
@@ -379,7 +413,7 @@ final class RetentionGaps {
                         guard.check(
                                 gap.part(),
                                 gap.current(),
-                                () -> announce(gap, endOffset, () -> pad(gap, endOffset, open)),
+                                () -> announce(gap, endOffset, () -> pad(gap, endOffset, open, readBy)),
                                 why -> gap.part().owner().failed(why));
                     }
                 }),
@@ -397,14 +431,15 @@ final class RetentionGaps {
                                 + Texts.reason(failure))));
     }
 
-    private void pad(Gap gap, long endOffset, List<ProducerEntry> open) {
-        String text = report(gap, endOffset).cause();
+    private void pad(Gap gap, long endOffset, List<ProducerEntry> open, Map<String, Long> readBy) {
+        String text = report(gap, endOffset, readBy);
         String action = text + "; the destination keeps its earlier records"
                 + (beginsMirroring(gap) ? "" : " for the consistent cut")
                 + (open.isEmpty() ? "" : ", and has aborted the transactions that were open in them");
         // The mark differs from those of a restart and a halt.
         long mark = TruncationPlanner.upTo(gap.firstMissing(), endOffset);
-        LedgerEntry entry = planner.gapEntry(gap.part(), gap.firstMissing(), endOffset, mark, action);
+        LedgerEntry entry = planner.gapEntry(gap.part(), gap.firstMissing(), endOffset, mark, action)
+                .withGroups(readBy);
         ByteBuffer padding =
                 GapPadding.of(gap.firstMissing(), endOffset, gap.at().lastBatchEpoch(), open);
         planner.recordGap(
@@ -418,7 +453,9 @@ final class RetentionGaps {
                         gap.current(),
                         gap.ifCurrent(outcome -> {
                             if (outcome.result() == Result.APPENDED) {
-                                mirror.meters().retentionGap(endOffset - gap.firstMissing());
+                                if (readBy.isEmpty()) {
+                                    mirror.meters().retentionGap(endOffset - gap.firstMissing());
+                                }
                                 continueAt(gap, endOffset);
                             } else {
                                 gap.retry()

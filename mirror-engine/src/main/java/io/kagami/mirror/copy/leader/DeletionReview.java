@@ -111,6 +111,28 @@ public final class DeletionReview implements DeletionCheck {
                                 .anyMatch(group -> StreamsTopics.isRepartitionOf(group, topic)));
     }
 
+    @Override
+    public CompletionStage<Map<String, Long>> findPurgingApplication(Deletion deletion) {
+        return findPurgingApplication(deletion, mirror.executor().elapsedMs());
+    }
+
+    private CompletableFuture<Map<String, Long>> findPurgingApplication(Deletion deletion, long beganAtMs) {
+        return offsets.of(deletion.id().at(), deletion.startOffset(), true).thenCompose(groups -> {
+            Map<String, Long> purging = purgingApplication(groups, deletion.id().topic(), deletion.endOffset());
+            return purging.isEmpty() && mirror.executor().elapsedMs() - beganAtMs < COMMIT_WAIT_MS
+                    ? flow.delay(REREAD_MS).thenCompose(later -> findPurgingApplication(deletion, beganAtMs))
+                    : CompletableFuture.completedFuture(purging);
+        });
+    }
+
+    private static Map<String, Long> purgingApplication(Groups groups, String topic, long endOffset) {
+        Map<String, Long> purging = new TreeMap<>(groups.offsets());
+        purging.entrySet()
+                .removeIf(
+                        group -> !StreamsTopics.isRepartitionOf(group.getKey(), topic) || group.getValue() < endOffset);
+        return purging;
+    }
+
     private final class Review {
         private final MirrorPartition id;
         private final long startOffset;
@@ -200,9 +222,7 @@ public final class DeletionReview implements DeletionCheck {
 
         /** Only its application reads a repartition topic, so another group's old offset does not count. */
         private boolean isPurgeByStreams(Groups groups) {
-            return groups.offsets().entrySet().stream()
-                    .anyMatch(group ->
-                            StreamsTopics.isRepartitionOf(group.getKey(), id.topic()) && group.getValue() >= endOffset);
+            return !purgingApplication(groups, id.topic(), endOffset).isEmpty();
         }
 
         /** Without the source's configs, retention looks like a mistake. An abandoned group then counts once, or it would fill the disk. */

@@ -9,7 +9,8 @@ public final class FileRules {
 
     public static Cause causeOf(Kind kind) {
         return switch (kind) {
-            case UNREAD_DELETED, RETENTION_GAP -> Cause.UNREAD_DELETED;
+            case UNREAD_DELETED -> Cause.UNREAD_DELETED;
+            case RETENTION_GAP -> Cause.BEFORE_GAP;
             case TRUNCATED, SOURCE_RECREATED -> Cause.SOURCE_TRUNCATED;
             case FAILBACK_CUT, BEYOND_CUT -> Cause.DISCARDED;
             case UNDONE -> Cause.UNDONE;

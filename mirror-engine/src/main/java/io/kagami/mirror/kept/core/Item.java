@@ -57,7 +57,10 @@ public record Item(
 
     /** Whether something on the source has caused it, rather than a command on this cluster. */
     boolean isCausedBySource() {
-        return !isFile(id) || cause == Cause.UNREAD_DELETED || cause == Cause.SOURCE_TRUNCATED;
+        return !isFile(id)
+                || cause == Cause.UNREAD_DELETED
+                || cause == Cause.BEFORE_GAP
+                || cause == Cause.SOURCE_TRUNCATED;
     }
 
     public Item with(Amount counted) {
