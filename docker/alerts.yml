@@ -12,8 +12,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The source of mirror {{ $labels.mirror }} does not respond."
-          remedy: "Read the connection fault in kagami mirrors describe -- {{ $labels.mirror }}. If the source is lost, follow docs/mirror/failover-runbook.md."
+          summary: "The source of mirror {{ $labels.mirror }} does not respond. If it still takes writes, a failover would lose them."
+          remedy: "Read the connection fault in `kagami mirrors describe -- {{ $labels.mirror }}`, and fix it. Mirroring then resumes by itself. If the source is lost, fail over as docs/mirror/failover-runbook.md describes."
 
       - alert: KagamiMirrorBehind
         expr: max by (job, mirror) (kagami_mirror_caught_up_age_seconds) > 120 unless on (job) kagami_frozen == 1
@@ -21,8 +21,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Mirror {{ $labels.mirror }} was last caught up {{ $value | humanizeDuration }} ago, which is over 2 minutes."
-          remedy: "Find the topics in kagami mirrors describe -- {{ $labels.mirror }}. Resume paused topics, and check the throttles and the bandwidth to the source."
+          summary: "Mirror {{ $labels.mirror }} was last caught up {{ $value | humanizeDuration }} ago, which is over 2 minutes. A failover would lose the writes of that time."
+          remedy: "Find the topics that lag in `kagami mirrors describe -- {{ $labels.mirror }}`. Resume paused topics, and check the throttles and the bandwidth to the source. During the first copy, just wait."
 
       - alert: KagamiMirrorPartitionFailed
         expr: |
@@ -32,8 +32,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Mirror {{ $labels.mirror }} has {{ $value }} FAILED partitions, apart from those of deleted or recreated topics."
-          remedy: "Read the cause in kagami mirrors describe --failed -- {{ $labels.mirror }}, and follow docs/operate/troubleshoot.md."
+          summary: "Mirror {{ $labels.mirror }} has stopped copying {{ $value }} partitions after an error, so a failover would lose their new records."
+          remedy: "Read the error and its remedy in `kagami mirrors describe --failed -- {{ $labels.mirror }}`. When you have removed the cause, run `kagami mirrors recover --topics=TOPIC -- {{ $labels.mirror }}`."
 
       - alert: KagamiConfigHeld
         expr: max by (job, mirror) (kagami_mirror_configs_held - kagami_mirror_topics_with_held_records) > 0
@@ -41,8 +41,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Mirror {{ $labels.mirror }} holds config changes of the source that would remove records."
-          remedy: "List them with kagami mirrors kept -- {{ $labels.mirror }}, which prints the commands that undo or accept the change."
+          summary: "On the source of mirror {{ $labels.mirror }}, a topic has a new retention or cleanup policy that removes records. Kagami has not applied that change, and still has the records."
+          remedy: "List the topics with `kagami mirrors kept -- {{ $labels.mirror }}`. If that was a mistake, run `kagami mirrors undo --topics=TOPIC -- {{ $labels.mirror }}`. If it was intended, run `kagami mirrors accept --topics=TOPIC -- {{ $labels.mirror }}`, or wait until kept.retention.ms has passed, if it is set."
 
       - alert: KagamiRecordsHeld
         expr: max by (job, mirror) (kagami_mirror_topics_with_held_records) > 0
@@ -50,8 +50,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Mirror {{ $labels.mirror }} may have the only copy of records in {{ $value }} topics."
-          remedy: "List them with kagami mirrors kept -- {{ $labels.mirror }}, which prints the commands that undo or accept the change."
+          summary: "Mirror {{ $labels.mirror }} keeps records in {{ $value }} topics that the source has removed, although the source's config has been changed back or the topic has failed over. These topics can keep growing."
+          remedy: "List the topics with `kagami mirrors kept -- {{ $labels.mirror }}`. To return the records to the source, run `kagami mirrors undo --topics=TOPIC -- {{ $labels.mirror }}`, or fail back if the topic has failed over. If you do not need them, run `kagami mirrors accept --topics=TOPIC -- {{ $labels.mirror }}`."
 
       - alert: KagamiSourceTopicDeleted
         expr: sum by (job, mirror) (kagami_mirror_orphaned_partitions{reason="DELETED"}) > 0
@@ -59,25 +59,25 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Mirror {{ $labels.mirror }} has the only copy of {{ $value }} partitions whose source topic was deleted."
-          remedy: "List them with kagami mirrors kept -- {{ $labels.mirror }}, which prints the commands that undo or accept the change."
+          summary: "Topics with {{ $value }} partitions were deleted on the source of mirror {{ $labels.mirror }}. Kagami still has their records."
+          remedy: "List the topics with `kagami mirrors kept -- {{ $labels.mirror }}`. If that was a mistake, run `kagami mirrors undo --topics=TOPIC -- {{ $labels.mirror }}`. If it was intended, run `kagami mirrors accept --topics=TOPIC -- {{ $labels.mirror }}`, or wait until kept.retention.ms has passed, if it is set."
 
       - alert: KagamiSourceTopicRecreated
-        expr: sum by (job, mirror) (kagami_mirror_orphaned_partitions{reason="RECREATED"}) > 0
+        expr: sum by (job, mirror, topic) (kagami_mirror_recreated_partitions) > 0
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: "Mirror {{ $labels.mirror }} has the only copy of {{ $value }} partitions whose source topic was recreated."
-          remedy: "The new topics are not mirrored until you act. List them with kagami mirrors kept -- {{ $labels.mirror }}, which prints the commands that undo or accept the change."
+          summary: "Topic {{ $labels.topic }} was deleted and created again on the source of mirror {{ $labels.mirror }}. Kagami keeps the old records and does not mirror the new topic, so a failover would lose the new records."
+          remedy: "If that was intended, run `kagami mirrors accept --topics={{ $labels.topic }} -- {{ $labels.mirror }}`, which deletes the old records and mirrors the new topic. If it was a mistake, run `kagami mirrors undo --topics={{ $labels.topic }} -- {{ $labels.mirror }}`, which returns the old records to the source."
 
       - alert: KagamiKeptRecordsExpiring
         expr: max by (job, mirror) (kagami_mirror_kept_items{expiry="IMMINENT"}) > 0
         labels:
           severity: warning
         annotations:
-          summary: "Mirror {{ $labels.mirror }} will delete kept records within a day, as kept.retention.ms asks."
-          remedy: "Review them with kagami mirrors kept -- {{ $labels.mirror }}. Do nothing if the changes were intended. Otherwise undo them, or add the topics to kept.exempt."
+          summary: "Mirror {{ $labels.mirror }} has kept records that the source removed, and their kept.retention.ms is about to end. Kagami will delete this last copy within a day."
+          remedy: "List the topics and times with `kagami mirrors kept -- {{ $labels.mirror }}`. Do nothing if the changes were intended. Otherwise run `kagami mirrors undo --topics=TOPIC -- {{ $labels.mirror }}`, or add the topic to the mirror config kept.exempt to gain time."
 
       - alert: KagamiKeptExpiryStopped
         expr: max by (job, mirror) (kagami_mirror_kept_items{expiry="STOPPED"}) > 0
@@ -85,8 +85,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The source of mirror {{ $labels.mirror }} has removed so much at once that the kept records do not expire."
-          remedy: "List them with kagami mirrors kept -- {{ $labels.mirror }}, which prints the commands that undo or accept the change."
+          summary: "Changes on the source have removed records from a third or more of mirror {{ $labels.mirror }}, counted in topics or bytes. That may be an accident, so Kagami keeps the records beyond kept.retention.ms."
+          remedy: "List the topics with `kagami mirrors kept -- {{ $labels.mirror }}`. Run `kagami mirrors undo --topics=TOPIC -- {{ $labels.mirror }}` for mistakes, and `kagami mirrors accept --topics=TOPIC -- {{ $labels.mirror }}` for intended changes. The rest expires again when less than a third is affected."
 
       - alert: KagamiMirrorStalled
         expr: sum by (job, mirror, reason) (kagami_mirror_stalled_partitions) > 0
@@ -94,8 +94,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Mirror {{ $labels.mirror }} has {{ $value }} partitions without progress: {{ $labels.reason }}."
-          remedy: "Read the partitions and the cause in kagami mirrors describe -- {{ $labels.mirror }}. See docs/operate/monitor.md#stalls."
+          summary: "Mirror {{ $labels.mirror }} makes no progress in {{ $value }} partitions, for the reason {{ $labels.reason }}. Their lag can grow."
+          remedy: "Read the partitions and the cause in `kagami mirrors describe -- {{ $labels.mirror }}`, and remove that cause. Mirroring continues by itself unless a partition has failed."
 
       - alert: KagamiMirrorSyncStale
         # The age is NaN, which differs from itself, until the first successful sync.
@@ -107,8 +107,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Mirror {{ $labels.mirror }} cannot complete its {{ $labels.sync }} sync."
-          remedy: "Read the sync error in kagami mirrors describe -- {{ $labels.mirror }}, and check the ACLs of the mirror on the source."
+          summary: "Mirror {{ $labels.mirror }} cannot copy the source's {{ $labels.sync }}, so a failover would use old ones."
+          remedy: "Read the sync error in `kagami mirrors describe -- {{ $labels.mirror }}`. Check that the source grants the mirror its ACLs."
 
       - alert: KagamiCutMissing
         expr: max by (job, mirror) (kagami_mirror_cut_missing) == 1
@@ -116,8 +116,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Mirror {{ $labels.mirror }} has no consistent cut, so a failover can tear or repeat transactions."
-          remedy: "Read the reason in kagami mirrors describe -- {{ $labels.mirror }}, and look it up in docs/reference/status-codes.md."
+          summary: "Mirror {{ $labels.mirror }} has no consistent cut, which is a position in all topics that splits no transaction. A consistent failover would be refused, and another kind can split or repeat transactions."
+          remedy: "Read the reason in `kagami mirrors describe -- {{ $labels.mirror }}`, and remove it. `kagami help CODE` explains its status code."
 
       - alert: KagamiCutOld
         expr: max by (job, mirror) (kagami_mirror_cut_age_seconds > 60) unless on (job) kagami_frozen == 1
@@ -125,16 +125,16 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The consistent cut of mirror {{ $labels.mirror }} is {{ $value | humanizeDuration }} old, which is over a minute."
-          remedy: "Read what it waits for in kagami mirrors describe -- {{ $labels.mirror }}. Resume paused topics, and remove the lag."
+          summary: "The consistent cut of mirror {{ $labels.mirror }} is {{ $value | humanizeDuration }} old, which is over a minute. A consistent failover would go back that far."
+          remedy: "Read what the cut waits for in `kagami mirrors describe -- {{ $labels.mirror }}`. Resume paused topics, and remove the cause of any lag."
 
       - alert: KagamiUnreadRecordsDeleted
         expr: sum by (job, mirror) (kagami_mirror_ledger_unacknowledged_entries{kind="UNREAD_DELETED"}) > 0
         labels:
           severity: warning
         annotations:
-          summary: "The source of mirror {{ $labels.mirror }} has deleted records that a group had not read, or records of a compacted topic."
-          remedy: "List them with kagami mirrors kept -- {{ $labels.mirror }}, which prints the commands that undo or accept the change. kagami ledger --mirror={{ $labels.mirror }} names the groups."
+          summary: "The source of mirror {{ $labels.mirror }} has deleted records that a group had not read, or records of a compacted topic. Kagami has saved them, unless the mirror has salvage=false."
+          remedy: "List the topics with `kagami mirrors kept -- {{ $labels.mirror }}`. If that was a mistake, run `kagami mirrors undo --topics=TOPIC -- {{ $labels.mirror }}`. If it was intended, run `kagami mirrors accept --topics=TOPIC -- {{ $labels.mirror }}`, or wait until kept.retention.ms has passed, if it is set. If nothing is listed, end the alert with `kagami ledger --mirror={{ $labels.mirror }} --acknowledge`."
 
       - alert: KagamiMirrorRetentionGap
         expr: |
@@ -143,24 +143,24 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The source deleted records before mirror {{ $labels.mirror }} copied them."
-          remedy: "List the lost offsets with kagami ledger --mirror={{ $labels.mirror }}. Raise the retention on the source, or remove the cause of the lag."
+          summary: "The source deleted records before mirror {{ $labels.mirror }} had copied them, so neither cluster has them. More can be lost while the mirror lags."
+          remedy: "Raise the retention on the source, or remove the cause of the lag. List the lost offsets with `kagami ledger --mirror={{ $labels.mirror }}`, and then add --acknowledge to that command."
 
       - alert: KagamiSourceWrittenAfterDrain
         expr: max by (job, mirror) (kagami_mirror_source_records_after_drain) > 0
         labels:
           severity: critical
         annotations:
-          summary: "The source of mirror {{ $labels.mirror }} has received {{ $value }} records since the drain, which are not mirrored."
-          remedy: "Move the remaining producers to the destination. Save their records with kagami mirrors salvage --topics all -- {{ $labels.mirror }}"
+          summary: "The source of mirror {{ $labels.mirror }} has received {{ $value }} records since the drain moved its topics to Kagami. A producer still writes there, and consumers on Kagami do not get those records."
+          remedy: "Move the remaining producers to Kagami. Then append their records with `kagami mirrors salvage --topics all --append -- {{ $labels.mirror }}`."
 
       - alert: KagamiSourceHasTail
         expr: max by (job, mirror) (kagami_mirror_source_tail_records - kagami_mirror_source_records_after_drain) > 0
         labels:
           severity: critical
         annotations:
-          summary: "The source of mirror {{ $labels.mirror }} has up to {{ $value }} records of stopped topics that the destination lacks."
-          remedy: "Unless this is a drill, stop the source's producers and save the records with kagami mirrors salvage --topics all -- {{ $labels.mirror }}"
+          summary: "The source of mirror {{ $labels.mirror }} has up to {{ $value }} records that Kagami lacks, in topics that have failed over. The source's retention will delete them."
+          remedy: "Unless this is a drill, stop the source's producers, and append the records with `kagami mirrors salvage --topics all --append -- {{ $labels.mirror }}`."
 
       - alert: KagamiClusterFrozen
         expr: max by (job) (kagami_frozen) == 1 unless on (job) kagami_frozen_writable_topics > 0
@@ -168,8 +168,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The cluster is frozen at a recovery point, and mirrors nothing."
-          remedy: "If it should be the standby, run kagami bucket take-over. After a drill, stop it."
+          summary: "The cluster was recovered from a backup and is still frozen, so it mirrors nothing."
+          remedy: "If it should be the standby, run `kagami bucket take-over`. After a drill, stop it."
 
       - alert: KagamiFrozenClusterWritable
         expr: max by (job) (kagami_frozen_writable_topics) > 0
@@ -177,8 +177,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A frozen cluster has {{ $value }} writable topics without retention, compaction or backup."
-          remedy: "If applications stay on it, run kagami bucket take-over. After a drill, stop it."
+          summary: "A cluster that was recovered from a backup is still frozen, but has {{ $value }} writable topics. They have no retention, compaction or backup."
+          remedy: "If applications stay on it, run `kagami bucket take-over`. After a drill, stop it."
 
       - alert: KagamiForwardingUnavailable
         expr: sum by (job, mirror) (kagami_mirror_forward_unavailable_partitions) > 0
@@ -186,16 +186,16 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Mirror {{ $labels.mirror }} cannot forward the writes to {{ $value }} partitions."
-          remedy: "Read the cause in kagami mirrors describe -- {{ $labels.mirror }}. Fix it, move the producers back to the source, or fail over if the source is lost."
+          summary: "Mirror {{ $labels.mirror }} cannot forward writes to {{ $value }} partitions of the source, so their producers on Kagami are failing."
+          remedy: "Read the cause in `kagami mirrors describe -- {{ $labels.mirror }}`. Fix it, move the producers back to the source, or fail over if the source is lost."
 
       - alert: KagamiPushFailed
         expr: sum by (job, mirror) (kagami_mirror_push_partitions{state="FAILED"}) > 0
         labels:
           severity: warning
         annotations:
-          summary: "The push of mirror {{ $labels.mirror }} has {{ $value }} FAILED partitions."
-          remedy: "Read the cause in kagami mirrors describe --failed -- {{ $labels.mirror }}, and follow docs/operate/troubleshoot.md."
+          summary: "Mirror {{ $labels.mirror }} has stopped pushing {{ $value }} partitions to the other cluster after an error. They cannot be handed over."
+          remedy: "Read the error and its remedy in `kagami mirrors describe --failed -- {{ $labels.mirror }}`. When you have removed the cause, run `kagami mirrors recover --topics=TOPIC -- {{ $labels.mirror }}`."
 
       - alert: KagamiPushBehind
         expr: max by (job, mirror) (kagami_mirror_push_caught_up_age_seconds) > 120
@@ -203,8 +203,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The push of mirror {{ $labels.mirror }} was last caught up {{ $value | humanizeDuration }} ago, which is over 2 minutes."
-          remedy: "Find the topics in kagami mirrors describe -- {{ $labels.mirror }}. Check for paused topics, open transactions, the throttle and the connection to the target."
+          summary: "The push of mirror {{ $labels.mirror }} to the other cluster was last caught up {{ $value | humanizeDuration }} ago, which is over 2 minutes. A handover would have to wait for it."
+          remedy: "Find the topics that lag in `kagami mirrors describe -- {{ $labels.mirror }}`. Check for paused topics, open transactions, the throttle and the connection. During the first copy, just wait."
 
       - alert: KagamiNodeDown
         expr: up{job=~"kagami.*"} == 0
@@ -212,7 +212,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Node {{ $labels.instance }} cannot be scraped."
+          summary: "Prometheus cannot reach node {{ $labels.instance }}. The node has stopped, or its metrics listener is unreachable."
           remedy: "Read the server log and restart the node. If it runs, check metrics.listener and the network."
 
       - alert: KagamiClusterDown
@@ -221,7 +221,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "No node of the cluster can be scraped, so it may be unable to mirror or fail over."
+          summary: "Prometheus cannot reach any node of the cluster, which may be unable to mirror or fail over."
           remedy: "Read the server logs and restart the nodes. If they run, check metrics.listener and the network."
 
       - alert: KagamiNoController
@@ -230,7 +230,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The cluster has {{ $value }} active controllers instead of one."
+          summary: "The cluster has {{ $value }} active controllers instead of one, so it cannot elect leaders or fail over."
           remedy: "Start a majority of the voters, and check the network between their controller listeners."
 
       - alert: KagamiVoterUnavailable
@@ -239,8 +239,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} voters of the metadata quorum are down, or cannot vote yet with a new metadata directory."
-          remedy: "Stop no other voter. /health/ready names the nodes: start those that are stopped, with an empty metadata directory if the disk is lost."
+          summary: "{{ $value }} voters of the metadata quorum are down, or cannot vote yet with a new metadata directory. The loss of another can stop the cluster."
+          remedy: "Stop no other voter. Find the nodes in /health/ready, and start those that are stopped. If a node has lost its disk, start it with an empty metadata directory."
 
       - alert: KagamiRecordsMayBeLost
         expr: |
@@ -249,8 +249,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "An unclean election, a lost log or a quorum recovery in the last hour may have lost committed records."
-          remedy: "kagami ledger names the partitions and offsets. A running mirror fetches its records again."
+          summary: "Kagami may have lost committed records in the last hour, through an unclean election, a lost log or a quorum recovery."
+          remedy: "List the partitions and offsets with `kagami ledger`. A running mirror fetches its records again. For other topics, earlier points of a backup may still have them. Then run `kagami ledger --acknowledge`."
 
       - alert: KagamiPartitionsOffline
         expr: max by (job) (kagami_offline_partitions) > 0
@@ -258,7 +258,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value }} partitions have no leader."
+          summary: "{{ $value }} partitions have no leader, so they cannot be read, written or mirrored."
           remedy: "Start the nodes that have their replicas. /health/ready names the partitions."
 
       - alert: KagamiUnderMinIsr
@@ -267,7 +267,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value }} partitions are below min.insync.replicas and refuse writes with acks=all."
+          summary: "{{ $value }} partitions have fewer replicas in sync than min.insync.replicas, and refuse writes with acks=all."
           remedy: "Start the nodes that have their replicas. /health/ready names the partitions."
 
       - alert: KagamiUnderReplicated
@@ -276,8 +276,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} partitions have replicas out of sync."
-          remedy: "List them with kafka-topics.sh --describe --under-replicated-partitions, and check the missing nodes and their disks."
+          summary: "{{ $value }} partitions have replicas that are out of sync, because a node is down or slow. They survive fewer further failures."
+          remedy: "List them with `kafka-topics.sh --describe --under-replicated-partitions`, and check the missing nodes and their disks."
 
       - alert: KagamiDiskHung
         expr: kagami_disk_stall_seconds > 10
@@ -285,7 +285,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "A disk call in {{ $labels.directory }} of {{ $labels.instance }} has not returned for {{ $value | humanizeDuration }}."
+          summary: "A disk call in {{ $labels.directory }} of {{ $labels.instance }} has not returned for {{ $value | humanizeDuration }}, so the partitions on that disk can stall."
           remedy: "Check the disk, its mount and the kernel log. If the call does not return, kill the node, and repair or replace the disk."
 
       - alert: KagamiLogDirectoryFailed
@@ -294,7 +294,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Log directory {{ $labels.directory }} of {{ $labels.instance }} has offline logs or cannot be written."
+          summary: "Log directory {{ $labels.directory }} of {{ $labels.instance }} has offline logs or cannot be written, so its replicas take no records."
           remedy: "Read the fault in /health/ready of the node, then free space or replace the disk."
 
       - alert: KagamiLogDamaged
@@ -303,16 +303,16 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Offsets {{ $labels.first_offset }} to {{ $labels.last_offset }} of {{ $labels.topic }}-{{ $labels.partition }} are damaged on {{ $labels.instance }}."
-          remedy: "kagami storage scrub --status names what the repair waits for."
+          summary: "Offsets {{ $labels.first_offset }} to {{ $labels.last_offset }} of {{ $labels.topic }}-{{ $labels.partition }} are damaged on the disk of {{ $labels.instance }}, and Kagami has not been able to repair them yet."
+          remedy: "Run `kagami storage scrub --status` to see what the repair waits for. Make that copy available, for example by starting its node."
 
       - alert: KagamiRecordsLostToDamage
         expr: max by (job, topic, partition, first_offset, last_offset) (kagami_log_lost_offsets) > 0
         labels:
           severity: critical
         annotations:
-          summary: "Offsets {{ $labels.first_offset }} to {{ $labels.last_offset }} of {{ $labels.topic }}-{{ $labels.partition }} were damaged, and no intact copy was found."
-          remedy: "Review the loss with kagami ledger, and then add --acknowledge."
+          summary: "Offsets {{ $labels.first_offset }} to {{ $labels.last_offset }} of {{ $labels.topic }}-{{ $labels.partition }} were damaged, and no intact copy was found. Consumers on Kagami cannot get those records."
+          remedy: "Review the loss with `kagami ledger`, and tell the topic's owners. Then add --acknowledge to that command."
 
       - alert: KagamiFileDamaged
         expr: kagami_damaged_files > 0
@@ -320,8 +320,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} damaged files on {{ $labels.instance }} cannot be rewritten."
-          remedy: "/health/ready names the files. Check the disk, and then run kagami storage scrub."
+          summary: "{{ $value }} files on {{ $labels.instance }} are damaged, and Kagami cannot rewrite them."
+          remedy: "Find the files in /health/ready. Check the disk, and then run `kagami storage scrub`."
 
       - alert: KagamiScrubOverdue
         expr: kagami_scrub_age_seconds > clamp_min(2 * kagami_scrub_interval_seconds, 86400)
@@ -329,8 +329,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has completed no scrub pass for {{ $value | humanizeDuration }}."
-          remedy: "Run kagami storage scrub --status. If the pass is too slow, raise log.scrub.io.max.bytes.per.second."
+          summary: "{{ $labels.instance }} has not finished checking its logs for damage in {{ $value | humanizeDuration }}, so damage could go unnoticed."
+          remedy: "Run `kagami storage scrub --status`. If the check is too slow, raise log.scrub.io.max.bytes.per.second."
 
       - alert: KagamiBackupOld
         expr: min by (job) (kagami_backup_age_seconds) > max by (job) (2 * kagami_backup_interval_seconds + 60)
@@ -338,8 +338,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The cluster has stored no complete point for {{ $value | humanizeDuration }}."
-          remedy: "/health/ready on any broker names the cause. Mirroring and failovers are not affected."
+          summary: "The backup has stored no complete recovery point for {{ $value | humanizeDuration }}. A recovery from it would lose the records of that time."
+          remedy: "Read the cause in /health/ready of any broker, and fix it. Mirroring and failovers are not affected."
 
       - alert: KagamiBackupProblem
         expr: max by (job, code) (kagami_backup_problem) > 0
@@ -347,8 +347,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The backup reports {{ $labels.code }}."
-          remedy: "/health/ready has the details and the remedy."
+          summary: "The backup reports the problem {{ $labels.code }}, so it may be incomplete or out of date."
+          remedy: "Read the details and the remedy in /health/ready of any broker."
 
       - alert: KagamiDiskSpaceLow
         expr: kagami_log_directory_free_bytes / kagami_log_directory_capacity_bytes < 0.1
@@ -357,7 +357,7 @@ groups:
           severity: warning
         annotations:
           summary: "Log directory {{ $labels.directory }} of {{ $labels.instance }} has {{ $value | humanizePercentage }} free, which is under 10%."
-          remedy: "Add disk space, move replicas to another log directory, or move salvage/ to another disk; it may have the last copy of its records."
+          remedy: "Add disk space, or move replicas to another log directory. `kagami mirrors kept MIRROR` shows the space that kept records take, and `kagami mirrors accept MIRROR --topics=TOPIC` deletes them."
 
       - alert: KagamiDiskNearFloor
         expr: kagami_log_directory_free_bytes < 2 * kagami_log_directory_floor_bytes
@@ -374,8 +374,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Log directory {{ $labels.directory }} of {{ $labels.instance }} has reached its floor and takes no records."
-          remedy: "Add disk space or move replicas. Otherwise delete records with kafka-delete-records.sh, which keeps no copy of them. Writes and mirroring then resume automatically."
+          summary: "Log directory {{ $labels.directory }} of {{ $labels.instance }} has reached its minimum of free space, and takes no more records."
+          remedy: "Add disk space, move replicas, or delete kept records with `kagami mirrors accept MIRROR --topics=TOPIC`. As a last resort, use kafka-delete-records.sh, which keeps no copy. Writes and mirroring then resume by themselves."
 
       - alert: KagamiCoordinatorStateHigh
         expr: kagami_coordinator_headroom_bytes < 0
@@ -383,8 +383,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The groups of {{ $labels.instance }} need more than 70% of coordinator.state.max.bytes once their consumers join."
-          remedy: "Raise the heap or the limit, or delete unused groups, which loses their offsets, and add them to groups.exclude."
+          summary: "The groups of {{ $labels.instance }} would need more than 70% of coordinator.state.max.bytes once their consumers join, as they do after a failover."
+          remedy: "Raise the heap or that limit. You can also add unused groups to groups.exclude and delete them, which loses their offsets."
 
       - alert: KagamiCoordinatorCannotTakeOver
         expr: |
@@ -394,8 +394,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Broker {{ $labels.broker }} would be short of coordinator memory if another node failed."
-          remedy: "Raise the heap or coordinator.state.max.bytes, add a broker, or delete unused groups, which loses their offsets, and add them to groups.exclude."
+          summary: "If another node failed, broker {{ $labels.broker }} would not have enough memory for that node's groups and transactions."
+          remedy: "Raise the heap or coordinator.state.max.bytes, or add a broker. You can also add unused groups to groups.exclude and delete them, which loses their offsets."
 
       - alert: KagamiCoordinatorStateFull
         expr: kagami_coordinator_state_bytes / kagami_coordinator_state_limit_bytes >= 0.9
@@ -412,8 +412,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit for {{ $labels.resource }}."
-          remedy: "Look up the resource under Capacity warnings in docs/operate/sizing.md."
+          summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit for {{ $labels.resource }}. At the limit, it can refuse new partitions, clients or groups."
+          remedy: "For files, raise ulimit -n, and for connections, max.connections. For coordinator_ids, delete unused groups. For any other resource, raise the heap. docs/operate/sizing.md lists the limits."
 
       - alert: KagamiCleanerFailed
         expr: kagami_cleaner_failed_logs > 0
@@ -430,8 +430,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The SCRAM users from {{ $labels.source }} are more than a day old, and topics are still being mirrored."
-          remedy: "Repair the scheduled job that exports and imports the users. A password that has changed since then would fail after a failover. Do not import from a source on which you have blocked the applications."
+          summary: "The SCRAM users from {{ $labels.source }} were imported more than a day ago. A password that has changed since then would fail after a failover."
+          remedy: "Repair the scheduled job that exports and imports the users. Do not import from a source on which you have blocked the applications."
 
       - alert: KagamiListenerCertificateExpiring
         expr: kagami_listener_certificate_expiry_timestamp_seconds - time() < 14 * 86400
@@ -439,7 +439,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A certificate in the {{ $labels.store }} of listener {{ $labels.listener }} on {{ $labels.instance }} has less than 14 days left."
+          summary: "A certificate in the {{ $labels.store }} of listener {{ $labels.listener }} on {{ $labels.instance }} expires in less than 14 days. Connections that depend on it will then fail."
           remedy: "Replace the store file, which the broker reloads without a restart. Remove retired CAs from a trust store."
 
       - alert: KagamiMirrorCertificateExpiring
@@ -448,5 +448,5 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A certificate in the {{ $labels.store }} of mirror {{ $labels.mirror }} on {{ $labels.instance }} has less than 14 days left."
+          summary: "A certificate in the {{ $labels.store }} of mirror {{ $labels.mirror }} on {{ $labels.instance }} expires in less than 14 days. Connections to the source that depend on it will then fail."
           remedy: "Replace the store file, or alter the config of the mirror if the store is embedded. Remove retired CAs from a trust store."

@@ -212,7 +212,7 @@ tests:
       - {series: 'kagami_mirror_configs_held{job="kagami", mirror="m"}', values: 1 1 1 1 0}
       - {series: 'kagami_mirror_topics_with_held_records{job="kagami", mirror="m"}', values: 0 0 1 1 0}
       - {series: 'kagami_mirror_orphaned_partitions{job="kagami", mirror="m", reason="DELETED"}', values: 3 3 0 0 0}
-      - {series: 'kagami_mirror_orphaned_partitions{job="kagami", mirror="m", reason="RECREATED"}', values: 0 0 3 3 0}
+      - {series: 'kagami_mirror_recreated_partitions{job="kagami", mirror="m", topic="t"}', values: _ _ 3 3 stale}
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 1m

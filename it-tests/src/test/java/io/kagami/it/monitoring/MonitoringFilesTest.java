@@ -61,16 +61,22 @@ class MonitoringFilesTest {
 
     @Test
     void theTableOfAlertsIsCurrent() throws IOException {
-        String header = "| Alert | Meaning | For | Severity |";
+        String header = "| Alert | Cause | Action |";
         GeneratedPage.assertCurrent("docs/operate/monitor.md", page -> {
             List<List<String>> rows = new ArrayList<>();
             for (String rule : matches(read("docker/alerts.yml"), "(?s)(- alert: .*?)(?=- alert: |\\z)")) {
-                String name = "`" + field(rule, "- alert") + "`";
-                String summary = field(rule, "summary").replaceAll("\\{\\{ \\$(?:labels\\.)?(\\w+).*?}}", "{$1}");
-                rows.add(List.of(name, summary, field(rule, "for"), field(rule, "severity")));
+                String wait = field(rule, "for").isEmpty()
+                        ? "at once"
+                        : "after " + field(rule, "for").replace("m", " min");
+                String name = "`" + field(rule, "- alert") + "` (" + field(rule, "severity") + ", " + wait + ")";
+                rows.add(List.of(name, annotation(rule, "summary"), annotation(rule, "remedy")));
             }
             return GeneratedPage.withRows(page, header, rows);
         });
+    }
+
+    private static String annotation(String rule, String name) {
+        return field(rule, name).replaceAll("\\{\\{ \\$(?:labels\\.)?(\\w+).*?}}", "{$1}");
     }
 
     private static String field(String rule, String name) {

@@ -44,6 +44,7 @@ public final class MirrorMeters {
     private final Map<Phase, AtomicLong> phases = new EnumMap<>(Phase.class);
     private final Map<SourceLoss, AtomicLong> orphans = new EnumMap<>(SourceLoss.class);
     private final LagMeters lag;
+    private final RecreatedMeters recreated;
     private final KeptMeters kept = new KeptMeters();
     private final AtomicLong failedOrphans = new AtomicLong();
     private final MirrorExecutor executor;
@@ -115,6 +116,7 @@ public final class MirrorMeters {
                 .tags(tags)
                 .register(registry));
         this.lag = new LagMeters(registry, tags, executor);
+        this.recreated = new RecreatedMeters(registry, tags);
         meters.add(Gauge.builder(
                         "kagami.mirror.refresh.age.seconds",
                         refreshedAtMs,
@@ -172,10 +174,13 @@ public final class MirrorMeters {
     }
 
     /** Adds to the count of partitions whose source topic is gone, if the state is of such a partition. */
-    public void countOrphan(PartitionState state, int change) {
+    public void countOrphan(String topic, PartitionState state, int change) {
         SourceLoss.of(state).ifPresent(cause -> {
             orphans.get(cause).addAndGet(change);
             failedOrphans.addAndGet(state.phase() == Phase.FAILED ? change : 0);
+            if (cause == SourceLoss.RECREATED) {
+                recreated.count(topic, change);
+            }
         });
     }
 
@@ -278,6 +283,7 @@ public final class MirrorMeters {
     public void close() {
         meters.forEach(registry::remove);
         lag.close();
+        recreated.close();
         if (push != null) {
             push.close();
         }

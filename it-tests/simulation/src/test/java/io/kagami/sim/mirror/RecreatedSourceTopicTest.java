@@ -116,6 +116,8 @@ class RecreatedSourceTopicTest extends PartitionScenarios {
             world.source.create("t0", 1);
             world.run(65_000);
             assertThat(List.of(orphans("DELETED"), orphans("RECREATED"))).containsExactly(0.0, 1.0);
+            assertThat(world.world.node(1).mirrorGauge("recreated.partitions", "topic", "t0"))
+                    .isOne();
             assertFailsOverUnchanged(source.end);
             assertThat(orphans("RECREATED")).isZero();
         });

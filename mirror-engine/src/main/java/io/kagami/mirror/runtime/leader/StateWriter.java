@@ -189,8 +189,8 @@ final class StateWriter {
 
     private void update(PartitionState stored, Unstored failed) {
         Phase before = reportedPhase();
-        mirror.meters().countOrphan(state, -1);
-        mirror.meters().countOrphan(stored, 1);
+        mirror.meters().countOrphan(id.topic(), stored, 1);
+        mirror.meters().countOrphan(id.topic(), state, -1);
         state = stored;
         unstored = failed;
         mirror.meters().moved(before, reportedPhase());
@@ -200,6 +200,6 @@ final class StateWriter {
     void close() {
         closed = true;
         mirror.meters().moved(reportedPhase(), null);
-        mirror.meters().countOrphan(state, -1);
+        mirror.meters().countOrphan(id.topic(), state, -1);
     }
 }
