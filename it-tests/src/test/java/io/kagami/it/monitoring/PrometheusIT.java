@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.cli.demo.ForkedKafka;
-import io.kagami.it.support.Announce;
 import io.kagami.it.support.Checkout;
 import io.kagami.it.support.Cli;
 import io.kagami.it.support.Eventually;
@@ -37,7 +36,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assertions;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -61,13 +59,7 @@ class PrometheusIT {
 
     @BeforeAll
     void start() throws Exception {
-        boolean installed = Cli.works("prometheus", "--version") && Cli.works("promtool", "--version");
-        String missing = "prometheus is not installed; .ci/run -Pfull installs it";
-        if (!installed) {
-            Announce.skipped("the alert rules and the dashboard", missing);
-        }
-        Assumptions.assumeTrue(installed, missing);
-
+        PrometheusProcess.assumeInstalled("the alert rules and the dashboard");
         source = started(ForkedKafka.start(new ForkedKafka.Options(
                 Sources.NEWEST, 1, TestDirs.fresh("source-prometheus"), Sources.PROPERTIES, "512m")));
         sourceAdmin = Fill.admin(source.bootstrap());
@@ -88,7 +80,7 @@ class PrometheusIT {
         Eventually.succeeds(SOON, () -> cluster.command(2, PrivateApi.FORWARD_MIRROR_TOPICS, "m", "orders"));
         commitOnEveryNode();
         cluster.nodes().awaitInSync();
-        prometheus = started(new PrometheusProcess(
+        prometheus = started(PrometheusProcess.impatient(
                 cluster.nodes().ids().stream().map(this::metricsAddress).toList()));
     }
 
@@ -131,12 +123,7 @@ class PrometheusIT {
     }
 
     private String metricsAddress(int id) {
-        return Checkout.read(cluster.node(id).data().resolve("kagami.ports"))
-                .lines()
-                .filter(line -> line.startsWith("METRICS="))
-                .map(line -> line.substring("METRICS=".length()))
-                .findFirst()
-                .orElseThrow();
+        return PrometheusProcess.target(cluster.node(id));
     }
 
     private void awaitValues(String query, Double... values) {
@@ -228,9 +215,10 @@ class PrometheusIT {
 
     @Test
     @Order(6)
-    void aFailedPartitionFiresAnAlert() {
+    void aDeletedTopicAndAFailedPushFireTheirOwnAlerts() {
         Fill.get(sourceAdmin.deleteTopics(List.of("doomed")).all());
-        awaitFiring("KagamiMirrorPartitionFailed: Mirror m has 1 FAILED partitions.");
+        awaitFiring("KagamiSourceTopicDeleted");
+        awaitValues("ALERTS{alertname=\"KagamiMirrorPartitionFailed\"}");
         Fill.one(source.bootstrap(), "pushed");
         awaitFiring("KagamiPushFailed");
     }

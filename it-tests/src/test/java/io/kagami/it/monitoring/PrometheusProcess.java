@@ -2,7 +2,10 @@ package io.kagami.it.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.it.support.Announce;
 import io.kagami.it.support.Checkout;
+import io.kagami.it.support.Cli;
+import io.kagami.it.support.KagamiProcess;
 import io.kagami.it.support.Ports;
 import io.kagami.it.support.TestDirs;
 import io.kagami.protocol.JsonText;
@@ -18,23 +21,62 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Assumptions;
 
 /** A Prometheus server with the files of {@code docker/}, changed only in their addresses, paths and durations. */
 final class PrometheusProcess implements AutoCloseable {
+    private static final Pattern MINUTES = Pattern.compile("(?<=for: |\\[)(\\d+)m\\b");
+    private static final Pattern AGE_LIMIT = Pattern.compile("(kagami_mirror_\\w+_age_seconds\\)? > )(\\d+)");
+
     private final int port = Ports.free();
     private final HttpClient http = HttpClient.newHttpClient();
     private final Process process;
 
+    /** Skips the calling test without Prometheus. */
+    static void assumeInstalled(String subject) {
+        boolean installed = Cli.works("prometheus", "--version") && Cli.works("promtool", "--version");
+        String missing = "prometheus is not installed; .ci/run -Pfull installs it";
+        if (!installed) {
+            Announce.skipped(subject, missing);
+        }
+        Assumptions.assumeTrue(installed, missing);
+    }
+
+    /** Every alert that waits at all fires after 4 seconds. */
+    static PrometheusProcess impatient(List<String> targets) throws IOException {
+        return new PrometheusProcess(targets, "2s", rules -> rules.replaceAll("for: \\d+m", "for: 4s"));
+    }
+
+    /** Runs ten times as fast: the scrape interval, the waits, the ranges and the limits on the ages of a mirror all shrink alike. */
+    static PrometheusProcess tenfold(List<String> targets) throws IOException {
+        return new PrometheusProcess(targets, "1s", rules -> {
+            String scaled = MINUTES.matcher(rules).replaceAll(minutes -> Integer.parseInt(minutes.group(1)) * 6 + "s");
+            return AGE_LIMIT.matcher(scaled).replaceAll(seconds -> "$1" + Integer.parseInt(seconds.group(2)) / 10);
+        });
+    }
+
+    /** The address of a node's metrics listener. */
+    static String target(KagamiProcess node) {
+        return Checkout.read(node.data().resolve("kagami.ports"))
+                .lines()
+                .filter(line -> line.startsWith("METRICS="))
+                .map(line -> line.substring("METRICS=".length()))
+                .findFirst()
+                .orElseThrow();
+    }
+
     /** @param targets the metrics listeners of three nodes */
-    PrometheusProcess(List<String> targets) throws IOException {
+    private PrometheusProcess(List<String> targets, String interval, UnaryOperator<String> durations)
+            throws IOException {
         Path docker = Checkout.root().resolve("docker");
         Path dir = TestDirs.fresh("prometheus").toAbsolutePath();
         Path rules = Files.writeString(
-                dir.resolve("alerts.yml"),
-                Checkout.read(docker.resolve("alerts.yml")).replaceAll("for: \\d+m", "for: 4s"));
+                dir.resolve("alerts.yml"), durations.apply(Checkout.read(docker.resolve("alerts.yml"))));
         String config = Checkout.read(docker.resolve("prometheus.yml"))
                 .replace("/etc/prometheus/alerts.yml", rules.toString())
-                .replace("_interval: 10s", "_interval: 2s");
+                .replace("_interval: 10s", "_interval: " + interval);
         for (int i = 0; i < targets.size(); i++) {
             config = config.replace("kagami" + (i + 1) + ":9464", targets.get(i));
         }
@@ -63,6 +105,23 @@ final class PrometheusProcess implements AutoCloseable {
         return list(get("alerts"), "data", "alerts").stream()
                 .filter(alert -> at(alert, "state").equals(state))
                 .map(alert -> at(alert, "labels", "alertname") + ": " + at(alert, "annotations", "summary"))
+                .toList();
+    }
+
+    /** The remedies of the firing alerts with this name. */
+    List<String> remedies(String name) throws InterruptedException {
+        return list(get("alerts"), "data", "alerts").stream()
+                .filter(alert -> at(alert, "state").equals("firing")
+                        && at(alert, "labels", "alertname").equals(name))
+                .map(alert -> at(alert, "annotations", "remedy").toString())
+                .toList();
+    }
+
+    /** One label of each series of an instant query. */
+    List<String> labels(String expression, String label) throws InterruptedException {
+        Object response = get("query?query=" + URLEncoder.encode(expression, StandardCharsets.UTF_8));
+        return list(response, "data", "result").stream()
+                .map(series -> at(series, "metric", label).toString())
                 .toList();
     }
 
