@@ -50,7 +50,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Mirror {{ $labels.mirror }} keeps records in {{ $value }} topics that the source has removed, although the source's config has been changed back or the topic has failed over. These topics can keep growing."
+          summary: "Mirror {{ $labels.mirror }} keeps records that the source has removed from {{ $value }} topics. The change has since been reverted, or the topic has failed over. These topics can keep growing."
           remedy: "List the topics with `kagami mirrors kept -- {{ $labels.mirror }}`. To return the records to the source, run `kagami mirrors undo --topics=TOPIC -- {{ $labels.mirror }}`, or fail back if the topic has failed over. If you do not need them, run `kagami mirrors accept --topics=TOPIC -- {{ $labels.mirror }}`."
 
       - alert: KagamiSourceTopicDeleted
@@ -63,20 +63,21 @@ groups:
           remedy: "List the topics with `kagami mirrors kept -- {{ $labels.mirror }}`. If that was a mistake, run `kagami mirrors undo --topics=TOPIC -- {{ $labels.mirror }}`. If it was intended, run `kagami mirrors accept --topics=TOPIC -- {{ $labels.mirror }}`, or wait until kept.retention.ms has passed, if it is set."
 
       - alert: KagamiSourceTopicRecreated
+        # --topics takes patterns and the word all, so the remedy escapes the name.
         expr: sum by (job, mirror, topic) (kagami_mirror_recreated_partitions) > 0
         for: 1m
         labels:
           severity: critical
         annotations:
           summary: "Topic {{ $labels.topic }} was deleted and created again on the source of mirror {{ $labels.mirror }}. Kagami keeps the old records and does not mirror the new topic, so a failover would lose the new records."
-          remedy: "If that was intended, run `kagami mirrors accept --topics={{ $labels.topic }} -- {{ $labels.mirror }}`, which deletes the old records and mirrors the new topic. If it was a mistake, run `kagami mirrors undo --topics={{ $labels.topic }} -- {{ $labels.mirror }}`, which returns the old records to the source."
+          remedy: "If that was intended, run `kagami mirrors accept --topics='{{ $labels.topic | reReplaceAll `[.]` `\\.` | reReplaceAll `^all$` `(all)` }}' -- {{ $labels.mirror }}`, which deletes the old records and mirrors the new topic. If it was a mistake, run `kagami mirrors undo --topics='{{ $labels.topic | reReplaceAll `[.]` `\\.` | reReplaceAll `^all$` `(all)` }}' -- {{ $labels.mirror }}`, which returns the old records to the source."
 
       - alert: KagamiKeptRecordsExpiring
         expr: max by (job, mirror) (kagami_mirror_kept_items{expiry="IMMINENT"}) > 0
         labels:
           severity: warning
         annotations:
-          summary: "Mirror {{ $labels.mirror }} has kept records that the source removed, and their kept.retention.ms is about to end. Kagami will delete this last copy within a day."
+          summary: "Mirror {{ $labels.mirror }} keeps records that its source no longer has. Their time under kept.retention.ms is almost over, so Kagami will delete this last copy within a day."
           remedy: "List the topics and times with `kagami mirrors kept -- {{ $labels.mirror }}`. Do nothing if the changes were intended. Otherwise run `kagami mirrors undo --topics=TOPIC -- {{ $labels.mirror }}`, or add the topic to the mirror config kept.exempt to gain time."
 
       - alert: KagamiKeptExpiryStopped
@@ -134,7 +135,7 @@ groups:
           severity: warning
         annotations:
           summary: "The source of mirror {{ $labels.mirror }} has deleted records that a group had not read, or records of a compacted topic. Kagami has saved them, unless the mirror has salvage=false."
-          remedy: "List the topics with `kagami mirrors kept -- {{ $labels.mirror }}`. If that was a mistake, run `kagami mirrors undo --topics=TOPIC -- {{ $labels.mirror }}`. If it was intended, run `kagami mirrors accept --topics=TOPIC -- {{ $labels.mirror }}`, or wait until kept.retention.ms has passed, if it is set. If nothing is listed, end the alert with `kagami ledger --mirror={{ $labels.mirror }} --acknowledge`."
+          remedy: "List the topics with `kagami mirrors kept -- {{ $labels.mirror }}`. If that was a mistake, run `kagami mirrors undo --topics=TOPIC -- {{ $labels.mirror }}`. If it was intended, run `kagami mirrors accept --topics=TOPIC -- {{ $labels.mirror }}`, or wait until kept.retention.ms has passed, if it is set. If nothing was saved, find the topic with `kagami ledger --mirror={{ $labels.mirror }}`, and end the alert by adding --topics=TOPIC and --acknowledge."
 
       - alert: KagamiMirrorRetentionGap
         expr: |
@@ -144,7 +145,7 @@ groups:
           severity: critical
         annotations:
           summary: "The source deleted records before mirror {{ $labels.mirror }} had copied them, so neither cluster has them. More can be lost while the mirror lags."
-          remedy: "Raise the retention on the source, or remove the cause of the lag. List the lost offsets with `kagami ledger --mirror={{ $labels.mirror }}`, and then add --acknowledge to that command."
+          remedy: "Raise the retention on the source, or remove the cause of the lag. List the lost offsets with `kagami ledger --mirror={{ $labels.mirror }}`. Undo any UNREAD_DELETED entry that was a mistake, and then add --acknowledge to that command."
 
       - alert: KagamiSourceWrittenAfterDrain
         expr: max by (job, mirror) (kagami_mirror_source_records_after_drain) > 0

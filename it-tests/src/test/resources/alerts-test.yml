@@ -226,6 +226,23 @@ tests:
           - {labels: '{alertname="KagamiSourceTopicRecreated"}', value: 1}
       - {expr: ALERTS, eval_time: 4m, exp_samples: []}
 
+  - name: the commands for a recreated topic select no other topic
+    interval: 1m
+    input_series:
+      - {series: 'kagami_mirror_recreated_partitions{job="kagami", mirror="m", topic="pay.eu"}', values: 3x2}
+    alert_rule_test:
+      - alertname: KagamiSourceTopicRecreated
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {job: kagami, mirror: m, topic: pay.eu, severity: critical}
+            exp_annotations:
+              summary: >-
+                Topic pay.eu was deleted and created again on the source of mirror m.
+                Kagami keeps the old records and does not mirror the new topic, so a failover would lose the new records.
+              remedy: >-
+                If that was intended, run `kagami mirrors accept --topics='pay\.eu' -- m`, which deletes the old records and mirrors the new topic.
+                If it was a mistake, run `kagami mirrors undo --topics='pay\.eu' -- m`, which returns the old records to the source.
+
   - name: intended changes and a restart are not critical, but another failure beside them is
     interval: 1m
     input_series:

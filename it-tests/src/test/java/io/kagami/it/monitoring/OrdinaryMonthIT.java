@@ -17,7 +17,13 @@ import io.kagami.it.support.Sources;
 import io.kagami.it.support.StreamsApp;
 import io.kagami.it.support.security.ClientProperties;
 import io.kagami.protocol.JsonText;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -42,7 +48,8 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
-import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -62,6 +69,7 @@ class OrdinaryMonthIT {
             "log.cleaner.backoff.ms", "1500");
     private static final String RECREATED_ALERT = "KagamiSourceTopicRecreated";
     private static final Pattern ACCEPT = Pattern.compile("`(kagami mirrors accept [^`]*)`");
+    private static final Pattern RECORD_FILE = Pattern.compile("salvage/.*|(?!unchanged).*\\.log.*");
     private static final String DISKS = "alertname!~\"KagamiDisk(SpaceLow|NearFloor)\"";
     private static final String REPARTITION = "totals-by-shop-repartition";
     private static final int RECORDS = 2_000;
@@ -76,23 +84,14 @@ class OrdinaryMonthIT {
     /** An addition to the month, so that there is a salvage file. */
     private static final String PURGED = "purged";
 
-    @AutoClose
+    /** The latest first, because the application cannot end cleanly without Kafka. */
+    private final Deque<AutoCloseable> started = new ArrayDeque<>();
+
     private SourceKafka kafka;
-
-    @AutoClose
     private KagamiCluster nodes;
-
-    @AutoClose
     private Admin admin;
-
-    @AutoClose
     private ApplicationProcess application;
-
-    @AutoClose
     private PrometheusProcess prometheus;
-
-    @AutoClose
-    private Shops shops;
 
     /** All that the operator has typed to change something. */
     private final Set<String> commands = new LinkedHashSet<>();
@@ -124,16 +123,16 @@ class OrdinaryMonthIT {
     void onlyRecreatedTopicsNeedAnOperator() throws Exception {
         PrometheusProcess.assumeInstalled("a month of intended changes");
         start();
-        shops = new Shops(kafka.bootstrap());
+        Shops shops = started(new Shops(kafka.bootstrap()));
         fill(UNCHANGED);
         Eventually.succeeds(
                 SOON, () -> assertThat(logStart(nodes.admin(), REPARTITION)).isPositive());
         awaitReady();
         List<Long> former = diskBytes();
-        prometheus = PrometheusProcess.tenfold(nodes.ids().stream()
+        prometheus = started(PrometheusProcess.tenfold(nodes.ids().stream()
                 .map(nodes::node)
                 .map(PrometheusProcess::target)
-                .toList());
+                .toList()));
         Eventually.succeeds(SOON, () -> assertThat(prometheus.query("sum(up)")).containsExactly(3.0));
 
         List<String> changing = Stream.of(DELETED, RECREATED, SHORTENED, COMPACTED, List.of(PURGED))
@@ -143,6 +142,7 @@ class OrdinaryMonthIT {
         awaitReady();
         long added = (long) changing.size() * RECORDS * RECORD_BYTES;
         List<Long> filled = diskBytes();
+        assertThat(largeFiles()).hasSize(3 * changing.size());
         assertThat(growth(former, filled)).allSatisfy(bytes -> assertThat(bytes).isGreaterThan(added));
 
         for (int day = 1; day <= 30; day++) {
@@ -159,8 +159,10 @@ class OrdinaryMonthIT {
             return prometheus.query("ALERTS{" + DISKS + "}").isEmpty()
                     && prometheus.query("sum(kagami_mirror_kept_items) > 0").isEmpty();
         });
-        Eventually.succeeds(SOON, () -> assertThat(growth(former, diskBytes()))
-                .allSatisfy(bytes -> assertThat(bytes).isLessThan(added / 10)));
+        Eventually.succeeds(SOON, () -> assertThat(largeFiles()).isEmpty());
+        // The application's topics and Kagami's own logs have grown meanwhile.
+        assertThat(growth(former, diskBytes()))
+                .allSatisfy(bytes -> assertThat(bytes).isLessThan(added / 10));
         Announce.say("Bytes on the disks: " + former + " before, " + filled + " with the changing topics, "
                 + diskBytes() + " after");
         Eventually.succeeds(
@@ -168,7 +170,7 @@ class OrdinaryMonthIT {
         application.requireAlive();
         assertThat(shops.sales).isNotDone();
 
-        Announce.say("Pending at some time: "
+        Announce.say("Pending or firing at some time: "
                 + prometheus.labels("count by (alertname) (count_over_time(ALERTS[1h]))", "alertname"));
         assertNothingIsLeft();
         assertThat(fired("critical")).containsExactly(RECREATED_ALERT);
@@ -192,18 +194,28 @@ class OrdinaryMonthIT {
                 .contains("totals-total-changelog");
     }
 
+    private <T extends AutoCloseable> T started(T part) {
+        started.push(part);
+        return part;
+    }
+
+    @AfterEach
+    void stop() {
+        Assertions.assertAll(started.stream().map(part -> part::close));
+    }
+
     private void start() {
         Map<String, String> source = new HashMap<>(TENFOLD);
         source.put("auto.create.topics.enable", "false");
-        kafka = SourceKafka.start("month", new SourceKafka.Spec(Sources.NEWEST, 1, source, "512m"));
-        admin = Fill.admin(kafka.bootstrap());
+        kafka = started(SourceKafka.start("month", new SourceKafka.Spec(Sources.NEWEST, 1, source, "512m")));
+        admin = started(Fill.admin(kafka.bootstrap()));
 
         Fill.create(
                 kafka.bootstrap(), List.of(new NewTopic("sales", 2, (short) 1), new NewTopic("totals", 2, (short) 1)));
-        application = StreamsApp.process(
+        application = started(StreamsApp.process(
                 ClientProperties.of("bootstrap.servers", kafka.bootstrap())
                         .with("repartition.purge.interval.ms", "3000"),
-                "month");
+                "month"));
 
         Map<String, String> config = new HashMap<>(TENFOLD);
         config.putAll(Map.of(
@@ -211,7 +223,7 @@ class OrdinaryMonthIT {
                 "min.insync.replicas", "2",
                 "mirror.metadata.refresh.interval.ms", "6000",
                 "leader.imbalance.check.interval.seconds", "30"));
-        nodes = KagamiCluster.stopped("month", 3, config);
+        nodes = started(KagamiCluster.stopped("month", 3, config));
         nodes.ids().forEach(id -> nodes.node(id).asShipped());
         nodes.start();
         nodes.awaitBrokers();
@@ -365,6 +377,22 @@ class OrdinaryMonthIT {
         return Fill.get(cluster.listOffsets(Map.of(partition, OffsetSpec.earliest()))
                         .partitionResult(partition))
                 .offset();
+    }
+
+    /** The segments and salvage files that could hold the records of a changed topic. */
+    private List<Path> largeFiles() throws IOException {
+        List<Path> large = new ArrayList<>();
+        for (int id : nodes.ids()) {
+            Path data = nodes.node(id).data();
+            try (Stream<Path> files = Files.find(
+                    data, Integer.MAX_VALUE, (file, attributes) -> attributes.size() > RECORDS * RECORD_BYTES / 2)) {
+                files.filter(file -> RECORD_FILE
+                                .matcher(data.relativize(file).toString())
+                                .matches())
+                        .forEach(large::add);
+            }
+        }
+        return large;
     }
 
     /** Counts allocated blocks, because index files are sparse. */

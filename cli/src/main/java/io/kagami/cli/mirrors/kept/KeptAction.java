@@ -75,7 +75,6 @@ public final class KeptAction extends MirrorAction {
                         + suggest(
                                 subcommand,
                                 list.positionals(),
-                                " --topics" + (item.topic().startsWith("-") ? "=" : " ")
-                                        + CommandText.quoted(item.topic()))));
+                                " --topics " + CommandText.quoted(CommandText.onlyMatching(item.topic())))));
     }
 }

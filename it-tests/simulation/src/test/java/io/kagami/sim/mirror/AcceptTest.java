@@ -8,6 +8,7 @@ import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.status.MirrorOperation;
@@ -64,6 +65,20 @@ class AcceptTest extends KeptScenarios {
             acceptAll();
             world.awaitEqual();
             assertThat(world.log("t1", 0).start()).isZero();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"t.1", "all"})
+    void theSuggestedCommandsSelectOnlyTheirTopic(String topic) {
+        simulate(1, () -> {
+            ok(world.operator.alter("topics.include", ".*"));
+            create(topic, 3);
+            world.awaitEqual();
+            delete(topic);
+            String pattern = CommandText.quoted(CommandText.onlyMatching(topic));
+            assertThat(world.operator.cli("mirrors", "kept", "m").out())
+                    .contains("undo m --topics " + pattern, "accept m --topics " + pattern);
         });
     }
 
