@@ -1,5 +1,6 @@
 package io.kagami.mirror.core;
 
+import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Optional;
 
@@ -20,5 +21,12 @@ public enum SourceLoss {
         return state.error().is(StatusCode.TOPIC_RECREATED) || state.error().is(StatusCode.SOURCE_OFFSET_DECREASED)
                 ? Optional.of(RECREATED)
                 : Optional.empty();
+    }
+
+    /** Whether the cause replaces that of a failed partition. The loss of the source topic makes the remedies of other failures useless. */
+    public static boolean supersedes(Notice cause, PartitionState failed) {
+        return of(failed)
+                .map(known -> known == DELETED && cause.is(StatusCode.TOPIC_RECREATED))
+                .orElse(cause.is(StatusCode.TOPIC_DELETED) || cause.is(StatusCode.TOPIC_RECREATED));
     }
 }

@@ -32,6 +32,7 @@ enum Advice {
     DELETE_TOPIC(null, null),
     /** Lists what the topic keeps, and accepts that. */
     ACCEPT(null, null),
+    UNDO(null, null),
     END_HOLD(null, null),
     /** Saves the source's tail, and appends its files. */
     SALVAGE(null, null);
@@ -84,8 +85,9 @@ enum Advice {
             case RESTORE_INSTEAD, NAME_TO_RESTORE, TAKE_BACK -> List.of(RESTORE);
             case RESTORE_OR_EXCLUDE -> List.of(SALVAGE, RESTORE);
             case SALVAGE_TAIL, MOVE_PRODUCERS -> List.of(SALVAGE);
-            case STOP_TOPIC, DELETE_KEPT_RECORDS -> List.of(ACCEPT);
-            case REPLACE_TOPIC -> List.of(ACCEPT, DELETE_TOPIC);
+            case STOP_TOPIC, DELETE_KEPT_RECORDS -> List.of(UNDO, ACCEPT);
+            case ACCEPT_GAP -> List.of(UNDO);
+            case REPLACE_TOPIC -> List.of(UNDO, ACCEPT, DELETE_TOPIC);
             case STOP_CONSUMERS -> List.of(ADD_FORCE);
             case CANCEL_HANDOVER -> List.of(PAUSE, FORCED_PUSH_OFF);
             case AWAIT_HANDOVER -> List.of(FORCED_PUSH_OFF);
@@ -96,7 +98,7 @@ enum Advice {
     /** These causes advise a step themselves. */
     private static List<Advice> inCause(StatusCode code) {
         return switch (code) {
-            case CONFIG_HELD, CONFIG_WOULD_BE_HELD -> List.of(ACCEPT, ACCEPT_CONFIG);
+            case CONFIG_HELD, CONFIG_WOULD_BE_HELD -> List.of(UNDO, ACCEPT, ACCEPT_CONFIG);
             case PUSH_EXCEEDS_RETENTION, HANDOVER_SHORTENS_RETENTION -> List.of(ADD_ACCEPT_CONFIG);
             case HELD_AFTER_STOP -> List.of(ACCEPT, END_HOLD);
             default -> List.of();

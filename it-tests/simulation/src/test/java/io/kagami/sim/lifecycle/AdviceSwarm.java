@@ -46,6 +46,7 @@ final class AdviceSwarm {
         COUNTED_REMOVAL,
         ACCEPT_CONFIG,
         END_HOLD,
+        UNDO,
         RECREATE,
         RESTORE,
         SALVAGE,

@@ -20,9 +20,6 @@ class AdviceTest {
     private static final Pattern CHANGES_RECORDS = Pattern.compile(
             "--(truncate-local|from-scratch|recopy|recreate|accept-config)|mirrors (restore|salvage|accept|undo)|salvage produce");
 
-    /** The notices offer it, but the operator of these swarms does not take it. */
-    private static final String NOT_TAKEN = "mirrors undo";
-
     /** They remove only group offsets or credentials. */
     private static final Set<Remedy> WITHOUT_RECORDS = Set.of(
             Remedy.UNBLOCK_GROUPS,
@@ -32,9 +29,8 @@ class AdviceTest {
             Remedy.FEWER_IDS,
             Remedy.CHOOSE_CREDENTIALS);
 
-    /** They need a frozen cluster, a corrupt source or {@code retention.gap.policy=halt}, which these seeds do not have. */
-    private static final Set<Remedy> OUT_OF_REACH =
-            Set.of(Remedy.USE_FROZEN, Remedy.TAKE_OVER, Remedy.QUARANTINE, Remedy.ACCEPT_GAP);
+    /** They need a frozen cluster or a corrupt source, which these seeds do not have. */
+    private static final Set<Remedy> OUT_OF_REACH = Set.of(Remedy.USE_FROZEN, Remedy.TAKE_OVER, Remedy.QUARANTINE);
 
     /** They print no command, and leave it to the operator which copy to give up. */
     private static final Set<Remedy> WITHOUT_COMMAND =
@@ -65,8 +61,7 @@ class AdviceTest {
                 .allSatisfy(code -> assertThat(CHANGES_RECORDS
                                 .matcher(CatalogueAccess.templates(code))
                                 .results()
-                                .map(MatchResult::group)
-                                .filter(words -> !words.equals(NOT_TAKEN)))
+                                .map(MatchResult::group))
                         .as("the commands of %s", code)
                         .allMatch(words -> Advice.offered(notice(code)).stream()
                                 .anyMatch(step -> wordsOf(step).contains(words))));
@@ -76,6 +71,7 @@ class AdviceTest {
         return switch (step) {
             case RESTORE -> List.of("mirrors restore");
             case ACCEPT -> List.of("mirrors accept");
+            case UNDO -> List.of("mirrors undo");
             case SALVAGE -> List.of("mirrors salvage", "salvage produce");
             default ->
                 Stream.of(step.option, step.command == null ? null : step.command.option)

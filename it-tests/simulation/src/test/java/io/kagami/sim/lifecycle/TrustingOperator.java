@@ -6,7 +6,9 @@ import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.Notice;
@@ -110,6 +112,7 @@ final class TrustingOperator {
             case DELETE_TOPIC -> replaceTopic(site, hint.topic(), depth - 1);
             case END_HOLD -> endHold(site, hint.topic());
             case ACCEPT -> accept(site, hint.topic());
+            case UNDO -> undo(site, hint.topic());
             case SALVAGE -> appendTail(site, hint.topic());
             default ->
                 run(
@@ -237,6 +240,21 @@ final class TrustingOperator {
                                         topic, new ListKeptRecordsResponse((short) 0, null, inLog, List.of())));
             }
         });
+    }
+
+    /** It may recreate the source's topic, and removes nothing on Kagami. */
+    private void undo(Site site, String topic) {
+        MirrorTopicsRequest request = new MirrorTopicsRequest(
+                site.mirror, List.of(topic), List.of(), List.of(), "advice-" + ++sent, Order.TIMEOUT_MS, null);
+        steps.take(
+                site,
+                "the undo of " + topic,
+                Map.of(topic, new Preview(0, false, true, false)),
+                () -> world.simulated.note(
+                        "RESULT",
+                        site.operator
+                                .command(PrivateApi.UNDO_MIRROR_TOPICS, request)
+                                .toString()));
     }
 
     private void endHold(Site site, String topic) {

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The steps of docs/mirror/undo.md. */
+/** An undo by the single commands: a failover, a push and a handover. */
 class UndoTest {
     private static final long SYNCS_MS = 15_000;
 

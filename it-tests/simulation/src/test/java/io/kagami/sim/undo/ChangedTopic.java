@@ -55,6 +55,10 @@ final class ChangedTopic {
     private final Source source;
     private final Random random;
     private final boolean compacted;
+    /** Negative without transactions. */
+    private final long producerId;
+
+    private int sequence;
 
     ChangedTopic(UndoWorld world, String name) {
         this.world = world;
@@ -63,6 +67,7 @@ final class ChangedTopic {
         this.name = name;
         this.partitions = 1 + random.nextInt(2);
         this.compacted = random.nextInt(3) == 0;
+        this.producerId = random.nextInt(3) == 0 ? name.hashCode() : -1;
         source.create(name, partitions);
         source.configs.put(
                 name,
@@ -96,6 +101,12 @@ final class ChangedTopic {
 
     void produce() {
         for (int partition = 0; partition < logs().size(); partition++) {
+            if (producerId >= 0) {
+                SourceLog log = logs().get(partition);
+                log.putReplicated(MemoryRecords.withTransactionalRecords(
+                        Compression.NONE, producerId, (short) 0, sequence++, newRecord(partition)));
+                log.endTransaction(producerId, random.nextBoolean());
+            }
             for (int batches = 1 + random.nextInt(3); batches > 0; batches--) {
                 logs().get(partition)
                         .putReplicated(MemoryRecords.withRecords(

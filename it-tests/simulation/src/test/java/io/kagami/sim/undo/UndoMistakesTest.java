@@ -161,6 +161,26 @@ class UndoMistakesTest {
         });
     }
 
+    @Test
+    @Tag("full")
+    void aHaltedTopicThatIsThenDeletedIsListedAsDeleted() {
+        UndoWorld.simulate(1, world -> {
+            Snapshot before = mirrored(world);
+            world.source.configs.get(TOPIC).put("retention.ms", "1000");
+            world.mirror.run(SYNCS_MS);
+            for (int partition = 0; partition < PARTITIONS; partition++) {
+                world.write(partition, 4);
+                world.log(partition).trim(world.log(partition).end);
+            }
+            world.mirror.awaitPhase(TOPIC, Phase.FAILED);
+            world.deleteOnSource();
+            world.mirror.run(SYNCS_MS);
+
+            assertThat(world.keptCauses()).containsExactly("DELETED");
+            requireUndone(world, world.undo(), before);
+        });
+    }
+
     /** Two deletions, of which the second ends inside a batch. The group then resets its offset. */
     private static void deleteRecords(UndoWorld world) {
         for (long left : List.of(6L, 3L)) {

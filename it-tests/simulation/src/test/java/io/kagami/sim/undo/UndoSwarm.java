@@ -49,6 +49,7 @@ final class UndoSwarm {
 
     private static final int TICK_MS = 250;
     private static final int STORM_MS_MAX = 25_000;
+    private static final List<Mistake> REMOVALS = List.copyOf(EnumSet.complementOf(EnumSet.of(Mistake.BAD_RECORDS)));
     /** A salvage file is on one disk only. */
     private static final Set<Fault> LOSE_FILES = Set.of(Fault.EMPTY_DISK, Fault.OLDER_DATA);
 
@@ -110,6 +111,10 @@ final class UndoSwarm {
         }
         if (expires) {
             mirror.configs.put("kept.retention.ms", Integer.toString(RETENTION_MS));
+        }
+        if (world.bucket != null && random.nextBoolean()) {
+            note("the topics are offloaded");
+            mirror.configs.put("topics.offload", "t[0-9]+");
         }
         mirror.startMirror();
         tick();
@@ -211,7 +216,7 @@ final class UndoSwarm {
     }
 
     private void mistake(Incident incident) {
-        Mistake mistake = Mistake.values()[random.nextInt(Mistake.BAD_RECORDS.ordinal())];
+        Mistake mistake = REMOVALS.get(random.nextInt(REMOVALS.size()));
         if ((keepsFiles || mistake != Mistake.DELETE_RECORDS) && incident.topic.make(mistake)) {
             note(incident.topic.name + " gets " + mistake);
             incident.mistakes.add(mistake);

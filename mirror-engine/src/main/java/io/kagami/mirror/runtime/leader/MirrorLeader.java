@@ -16,6 +16,7 @@ import io.kagami.mirror.core.LogMatch;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.SourceLoss;
 import io.kagami.mirror.core.role.TopicRole.Trigger;
 import io.kagami.mirror.cut.core.CutHold;
 import io.kagami.mirror.cut.core.CutPlan;
@@ -379,7 +380,7 @@ public final class MirrorLeader implements LeaderCalls {
         for (PartitionLifecycle part : partitions.of(topic)) {
             boolean alreadyFailed = part.phase() == Phase.FAILED
                     && part.state().retryAttempt() < 0
-                    && !(reason.is(StatusCode.TOPIC_RECREATED) && part.status().isDeletedOnSource());
+                    && !SourceLoss.supersedes(reason, part.state());
             if (part.id().partition() >= firstPartition && part.phase() != Phase.STOPPED && !alreadyFailed) {
                 part.failed(Failure.permanent(reason));
                 // The source may no longer have what a power loss would take. A disk that fails takes the log offline.
