@@ -120,13 +120,19 @@ final class ChangedTopic {
         return world.record(partition + "-" + random.nextInt(KEYS), "v");
     }
 
-    /** Returns false if Kafka would refuse the mistake. */
+    /** Returns false if Kafka would refuse the mistake, or if it would remove nothing. */
     boolean make(Mistake mistake) {
         if (logs().isEmpty() && mistake != Mistake.RECREATE) {
             return false;
         }
         Map<String, String> configs = source.configs.computeIfAbsent(name, topic -> new TreeMap<>());
         boolean deletes = world.target.configs(name).get(POLICY).contains("delete");
+        List<Row> rows = state().rows();
+        boolean replacesNothing = rows.stream().map(Row::key).distinct().count() == rows.size();
+        if ((mistake == Mistake.POLICY && (!deletes || replacesNothing))
+                || (mistake == Mistake.DELETE_RECORDS && !deletes)) {
+            return false;
+        }
         switch (mistake) {
             case DELETE -> source.delete(name);
             case RECREATE -> {
@@ -141,14 +147,13 @@ final class ChangedTopic {
                 configs.put(POLICY, "compact");
                 logs().forEach(log -> Cleaner.compact(log, 1));
             }
-            case DELETE_RECORDS ->
-                logs().stream().filter(log -> deletes).forEach(log -> log.trim(log.end - random.nextInt(2)));
+            case DELETE_RECORDS -> logs().forEach(log -> log.trim(log.end - random.nextInt(2)));
             case BAD_RECORDS -> {
                 produce();
                 commit();
             }
         }
-        return deletes || !Set.of(Mistake.POLICY, Mistake.DELETE_RECORDS).contains(mistake);
+        return true;
     }
 
     State state() {

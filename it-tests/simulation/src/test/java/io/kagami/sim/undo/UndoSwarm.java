@@ -217,7 +217,11 @@ final class UndoSwarm {
 
     private void mistake(Incident incident) {
         Mistake mistake = REMOVALS.get(random.nextInt(REMOVALS.size()));
-        if ((keepsFiles || mistake != Mistake.DELETE_RECORDS) && incident.topic.make(mistake)) {
+        // Kagami applies a policy that removes nothing from its log, which may be empty after a DeleteRecords.
+        boolean judged = mistake == Mistake.POLICY
+                ? !incident.mistakes.contains(Mistake.DELETE_RECORDS)
+                : keepsFiles || mistake != Mistake.DELETE_RECORDS;
+        if (judged && incident.topic.make(mistake)) {
             note(incident.topic.name + " gets " + mistake);
             incident.mistakes.add(mistake);
             mirror.run(random.nextInt(8_000));
@@ -271,7 +275,13 @@ final class UndoSwarm {
     private void awaitExpiry(Incident incident) {
         calm();
         mirror.run(UndoWorld.SYNCS_MS);
-        awaitNothingKept(incident.topic, () -> {});
+        awaitNothingKept(incident.topic, left -> {
+            // The source has deleted records that were never mirrored, so an operator must decide.
+            if (left.stream().anyMatch(item -> item.cause() == KeptItem.Cause.RETENTION_GAP)) {
+                incident.onAccept();
+                mirror.operator.accept(incident.topic.name);
+            }
+        });
         if (incident.hasExpired()) {
             reached.accept(Reached.EXPIRED);
         }
@@ -285,13 +295,13 @@ final class UndoSwarm {
         attempt(() -> note("accept " + topic + ": " + mirror.operator.accept(topic)));
         calm();
         mirror.run(UndoWorld.SYNCS_MS);
-        awaitNothingKept(incident.topic, () -> note("accept " + topic + ": " + mirror.operator.accept(topic)));
+        awaitNothingKept(incident.topic, left -> note("accept " + topic + ": " + mirror.operator.accept(topic)));
         reached.accept(Reached.ACCEPTED);
         replace(incident);
     }
 
     /** @param step runs for as long as something is listed */
-    private void awaitNothingKept(ChangedTopic topic, Runnable step) {
+    private void awaitNothingKept(ChangedTopic topic, Consumer<List<KeptItem>> step) {
         List<KeptItem> left = new ArrayList<>();
         boolean ended = world.poll(() -> {
             ListKeptRecordsResponse kept = mirror.operator.kept("all");
@@ -300,7 +310,7 @@ final class UndoSwarm {
                     .filter(item -> item.topic().equals(topic.name))
                     .forEach(left::add);
             if (!left.isEmpty()) {
-                step.run();
+                step.accept(left);
             }
             return left.isEmpty() && kept.errorCode() == 0 && kept.gaps().isEmpty();
         });
@@ -353,7 +363,7 @@ final class UndoSwarm {
         if (incident.pointMs != null) {
             incident.onAccept();
         }
-        awaitNothingKept(topic, () -> {
+        awaitNothingKept(topic, left -> {
             if (incident.pointMs != null) {
                 mirror.operator.accept(topic.name);
             }
