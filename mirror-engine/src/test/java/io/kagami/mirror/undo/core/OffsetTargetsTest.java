@@ -16,7 +16,7 @@ class OffsetTargetsTest {
     }
 
     private static OffsetTargets point(boolean restartsUnknown) {
-        return new OffsetTargets(STARTS, ENDS, Map.of("g", Map.of(0, at(30))), true, restartsUnknown);
+        return new OffsetTargets(STARTS, ENDS, Map.of("g", Map.of(0, at(30))), Map.of(), restartsUnknown);
     }
 
     @Test
@@ -36,7 +36,7 @@ class OffsetTargetsTest {
     @Test
     void aDeletionOnlyMovesAGroupBack() {
         OffsetTargets targets =
-                new OffsetTargets(STARTS, ENDS, Map.of("g", Map.of(0, at(30), 1, at(30))), false, false);
+                new OffsetTargets(STARTS, ENDS, Map.of(), Map.of("g", Map.of(0, at(30), 1, at(30))), false);
 
         assertThat(targets.changes("g", Map.of(0, at(45), 1, at(12)))).isEqualTo(Map.of(0, at(30)));
         assertThat(targets.changes("g", Map.of())).isEmpty();
