@@ -257,7 +257,7 @@ class PrometheusIT {
         Eventually.succeeds(SOON, () -> assertThat(
                         Scraped.of(cluster.node(2)).value("kagami_consumer_group_lag{group=\"g\",topic=\"on-1\"}"))
                 .isEqualTo(Optional.of(Double.NaN)));
-        awaitFiring("KagamiNodeDown: Node " + metricsAddress(1));
+        awaitFiring("KagamiNodeDown: Prometheus cannot reach node " + metricsAddress(1));
         awaitFiring("KagamiPartitionsOffline");
         awaitFiring("KagamiUnderReplicated");
         awaitValues("kagami_consumer_group_lag_unknown_partitions{group=\"g\"}", 1.0);

@@ -457,6 +457,22 @@ class UnreadDeletionTest extends PartitionScenarios {
     }
 
     @Test
+    void aPurgeOfKafkaStreamsNeedsNoDecisionBesideACutEither() {
+        topic = GROUP + "-by-key-repartition";
+        simulate(() -> {
+            world.configs.put("failover.consistent", "true");
+            commit(GROUP, 2);
+            begin();
+            commit(GROUP, 15);
+            deleteDuring(Absence.LAG, 15);
+            assertThat(world.ledger()).singleElement().satisfies(gap -> {
+                assertThat(gap.groups()).containsOnlyKeys(GROUP);
+                assertThat(gap.needsDecision()).isFalse();
+            });
+        });
+    }
+
+    @Test
     void theRecopyOfARestoreNamesUnreadRecords() {
         simulate(() -> {
             world.source.configs.put(topic, Map.of("cleanup.policy", "compact,delete"));

@@ -119,7 +119,10 @@ public final class DeletionReview implements DeletionCheck {
     private CompletableFuture<Map<String, Long>> findPurgingApplication(Deletion deletion, long beganAtMs) {
         return offsets.of(deletion.id().at(), deletion.startOffset(), true).thenCompose(groups -> {
             Map<String, Long> purging = purgingApplication(groups, deletion.id().topic(), deletion.endOffset());
-            return purging.isEmpty() && mirror.executor().elapsedMs() - beganAtMs < COMMIT_WAIT_MS
+            boolean known = groups.offsets().keySet().stream()
+                    .anyMatch(group ->
+                            StreamsTopics.isRepartitionOf(group, deletion.id().topic()));
+            return known && purging.isEmpty() && mirror.executor().elapsedMs() - beganAtMs < COMMIT_WAIT_MS
                     ? flow.delay(REREAD_MS).thenCompose(later -> findPurgingApplication(deletion, beganAtMs))
                     : CompletableFuture.completedFuture(purging);
         });
