@@ -69,7 +69,9 @@ record RecordCounts(MirrorContext mirror, SourceCluster source, PartitionLeaders
     }
 
     private CompletableFuture<Amount> count(Item item, Survey.Result survey) {
-        if (Item.isFile(item.id())) {
+        if (item.cause() == KeptItem.Cause.FILE_LOST) {
+            return completedFuture(Amount.NONE);
+        } else if (Item.isFile(item.id())) {
             return count(survey.files().get(item.id()).range(), item.amount());
         }
         LocalTopic topic = mirror.cluster().topic(item.topic()).orElse(null);

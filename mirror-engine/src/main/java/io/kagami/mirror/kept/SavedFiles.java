@@ -12,13 +12,17 @@ import io.kagami.mirror.ports.LossLedger;
 import io.kagami.mirror.ports.LossLedger.FileEntry;
 import io.kagami.mirror.ports.SavedRanges;
 import io.kagami.mirror.ports.SavedRanges.Located;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
@@ -29,12 +33,29 @@ record SavedFiles(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
     /** Stands for the mirror of the files whose own is deleted or unknown. */
     static final String NO_MIRROR = "";
 
-    record File(Located range, List<FileEntry> entries) {
+    /** @param missing whether only its ledger entries are left, as after the loss of a disk */
+    record File(Located range, List<FileEntry> entries, boolean missing) {
+        static File missing(List<FileEntry> entries) {
+            LedgerEntry entry = entries.get(0).entry();
+            return new File(
+                    new Located(
+                            entry.salvaged().broker(),
+                            entry.salvaged().path(),
+                            entry.topic(),
+                            entry.topicId(),
+                            entry.partition(),
+                            0,
+                            0,
+                            0),
+                    entries,
+                    true);
+        }
+
         Item item() {
             List<Cause> causes = entries.stream()
                     .map(each -> FileRules.causeOf(each.entry().kind()))
                     .toList();
-            Cause cause = causes.isEmpty() ? Cause.UNRECORDED : Collections.max(causes);
+            Cause cause = missing ? Cause.FILE_LOST : causes.isEmpty() ? Cause.UNRECORDED : Collections.max(causes);
             boolean acknowledged = entries.stream().allMatch(FileEntry::acknowledged);
             String id = Item.id(
                     range.topic(),
@@ -45,8 +66,10 @@ record SavedFiles(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
                     range.fromOffset(),
                     range.toOffset(),
                     entries.stream().map(FileEntry::id).toList());
-            boolean undoable = entries.stream()
-                    .anyMatch(each -> !each.acknowledged() && each.entry().kind() == LedgerEntry.Kind.UNREAD_DELETED);
+            boolean undoable = !missing
+                    && entries.stream()
+                            .anyMatch(each ->
+                                    !each.acknowledged() && each.entry().kind() == LedgerEntry.Kind.UNREAD_DELETED);
             return new Item(
                     id,
                     range.topic(),
@@ -55,7 +78,7 @@ record SavedFiles(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
                     Amount.ofOffsets(Math.max(0, range.toOffset() - range.fromOffset()), range.bytes()),
                     undoable,
                     FileRules.mayExpire(cause, acknowledged),
-                    null,
+                    missing ? "node " + range.node() + " no longer has " + Printable.text(range.path()) : null,
                     null);
         }
     }
@@ -97,9 +120,7 @@ record SavedFiles(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
     /** A file is written before its entry, so the first repeat reads the ledger too. */
     private CompletionStage<Entries> entries(Set<Located> files, Entries previous) {
         long repeats = files.equals(previous.files()) ? previous.repeats() + 1 : 0;
-        if (files.isEmpty()) {
-            return completedFuture(Entries.NONE);
-        }
+
         return repeats > 1 && repeats % Entries.LISTINGS_PER_READ != 0
                 ? completedFuture(new Entries(files, previous.all(), repeats))
                 : ledger.entriesWithFiles().thenApply(all -> new Entries(files, all, repeats));
@@ -107,13 +128,30 @@ record SavedFiles(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
 
     private Listing join(String mirror, SavedRanges.Inventory found, Entries entries) {
         Map<List<?>, List<FileEntry>> byFile = entries.all().stream()
-                .collect(Collectors.groupingBy(each -> List.of(
-                        each.entry().salvaged().broker(),
-                        each.entry().salvaged().path())));
+                .collect(Collectors.groupingBy(
+                        each -> List.of(
+                                each.entry().salvaged().broker(),
+                                each.entry().salvaged().path()),
+                        HashMap::new,
+                        Collectors.toList()));
         Set<String> mirrors = cluster.mirrorNames();
-        Map<String, File> files = new TreeMap<>();
+        List<File> all = new ArrayList<>();
         for (Located range : found.ranges()) {
-            File file = new File(range, byFile.getOrDefault(List.of(range.node(), range.path()), List.of()));
+            all.add(new File(
+                    range,
+                    Objects.requireNonNullElse(byFile.remove(List.of(range.node(), range.path())), List.of()),
+                    false));
+        }
+        byFile.values().stream()
+                .filter(rest -> rest.stream()
+                        .anyMatch(each -> !each.acknowledged()
+                                && FileRules.isOnlyCopy(each.entry().kind())))
+                .map(File::missing)
+                .filter(file -> !found.silentNodes().contains(file.range().node()))
+                .forEach(all::add);
+
+        Map<String, File> files = new TreeMap<>();
+        for (File file : all) {
             if (owner(file, mirrors).equals(mirror)) {
                 files.put(file.item().id(), file);
             }
@@ -145,7 +183,8 @@ record SavedFiles(LocalCluster cluster, SavedRanges saved, LossLedger ledger) {
                         previous -> ledger.acknowledge(each.entry().mirror(), List.of(each.id())));
             }
         }
-        return done.thenCompose(
-                acknowledged -> saved.remove(file.range().node(), file.range().path()));
+        return done.thenCompose(acknowledged -> file.missing()
+                ? completedFuture(null)
+                : saved.remove(file.range().node(), file.range().path()));
     }
 }

@@ -47,6 +47,7 @@ public record KeptItem(
         TAIL("saved from the source"),
         DAMAGE("damaged or invalid"),
         UNRECORDED("saved without a ledger entry"),
+        FILE_LOST("lost with its salvage file", "acknowledges the loss"),
         UNKNOWN("kept by a later release", "removes the records");
 
         private final String text;

@@ -2,6 +2,7 @@ package io.kagami.sim.mirror;
 
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
@@ -15,6 +16,8 @@ import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.Target;
+import io.kagami.sim.world.Node;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;
@@ -359,6 +362,20 @@ class AcceptTest extends KeptScenarios {
             assertThat(world.ledger())
                     .filteredOn(entry -> entry.kind() == LedgerEntry.Kind.ACCEPTED)
                     .hasSize(1);
+        });
+    }
+
+    @Test
+    void aLostSalvageFileIsListedUntilItIsAccepted() {
+        simulate(1, () -> {
+            deleteUnread("t1", 4);
+            var file = world.ledger().get(0).salvaged();
+            Node node = world.world.node(file.broker());
+            assertThatCode(() -> Files.delete(node.machine().files().getPath(file.path())))
+                    .doesNotThrowAnyException();
+
+            assertThat(assertKept("t1", Cause.FILE_LOST, 0).undoable()).isFalse();
+            acceptAll();
         });
     }
 }

@@ -22,6 +22,13 @@ public final class FileRules {
 
     /** The entry of a tail is acknowledged once the tail has been appended. A file of unknown origin could have damaged records. */
     public static boolean mayExpire(Cause cause, boolean acknowledged) {
-        return cause == Cause.TAIL ? acknowledged : cause != Cause.DAMAGE && cause != Cause.UNRECORDED;
+        return cause == Cause.TAIL
+                ? acknowledged
+                : cause != Cause.DAMAGE && cause != Cause.UNRECORDED && cause != Cause.FILE_LOST;
+    }
+
+    /** Whether an operator expects the file for an undo or after one, and must therefore learn of its loss. */
+    public static boolean isOnlyCopy(Kind kind) {
+        return kind == Kind.UNREAD_DELETED || kind == Kind.UNDONE;
     }
 }
