@@ -263,7 +263,7 @@ public enum Remedy {
     DELETE_TOPIC(
             "If the source topic was recreated by mistake, fail back as in docs/mirror/failback.md",
             new Destructive(
-                    "To mirror the source topic instead, first delete the destination topic with `kagami topics delete --topic TOPIC`",
+                    "To mirror the source topic instead, first delete the destination topic with the topics delete command",
                     "loses all its records and group offsets")),
     RESTORE_PUSH_LEADER(
             "If the leader has changed, move the leadership back and recover the topic",

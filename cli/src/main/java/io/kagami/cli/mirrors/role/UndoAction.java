@@ -32,7 +32,8 @@ import picocli.CommandLine.ParameterException;
         customSynopsis = "kagami mirrors undo NAME --topics TOPICS [--to TIME] [OPTIONS]",
         description = {
             "Reverse a mistake on the source.",
-            "Returns a deleted or recreated topic, or the records that a wrong config or DeleteRecords has removed, with the same offsets. It waits until the topics' applications have stopped. Repeat the command to continue it."
+            "Returns a deleted or recreated topic, or the records that a wrong config or DeleteRecords has removed, with the same offsets."
+ + " It waits until the topics' applications have stopped. Repeat the command to continue it."
         },
         footer = {
             "  kagami mirrors undo prod --topics orders",
