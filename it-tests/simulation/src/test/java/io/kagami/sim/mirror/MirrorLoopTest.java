@@ -273,7 +273,8 @@ class MirrorLoopTest {
         chain(2, sites -> {
             Site first = sites.get(0);
             new Admin(sites.get(1).client).createTopic("t1", 1, 1, Map.of());
-            var everything = new AlterClusterMirrorRequest("m", Map.of("topics.include", ".*"));
+            var everything = new AlterClusterMirrorRequest(
+                    "m", Map.of("topics.include", ".*", "kept.retention.ms", "604800000"));
             sites.forEach(site -> ok(site.send(PrivateApi.ALTER_CLUSTER_MIRROR, everything, MirrorResponse.class)));
             first.world.sleep(6000);
             var all = new MirrorTopicsRequest("m", List.of("all"), List.of(), List.of());

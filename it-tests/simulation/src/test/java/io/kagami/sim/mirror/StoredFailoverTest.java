@@ -280,6 +280,8 @@ class StoredFailoverTest {
     void aPlanRecommendsWhatIsNotStoredYet() {
         simulate(1, world -> {
             mirror(world, Map.of());
+            assertThat(planned(world)).contains("EXPIRY_RECOMMENDED");
+            ok(world.operator.alter("kept.retention.ms", "604800000"));
             world.source.groups.commit("job", "debits", 0, 1, -1);
             world.source.groups.commit("unrelated", "other", 0, 1, -1);
             world.source.groups.standalone.add("unrelated");

@@ -381,6 +381,7 @@ final class PushWorld extends TargetWorld {
         require(
                 mirror.ledger().stream()
                         .allMatch(entry -> entry.kind() == LedgerEntry.Kind.TARGET_SALVAGED
+                                || (entry.kind() == LedgerEntry.Kind.UNREAD_DELETED && entry.salvaged() == null)
                                 || (entry.kind() == LedgerEntry.Kind.TAIL_BACKUP
                                         && salvaged(entry.partition())
                                                 .keySet()
