@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Tag;
@@ -276,6 +277,7 @@ class CopyBackTest {
             world.configs.put("retention.ms", "500000000");
             world.createLocalTopic(0);
             world.writer.write(10);
+            int written = world.applications.countCommitted(new TopicPartition(TOPIC, 0));
             ok(world.operator.push(TOPIC));
             world.simulated.onImage(image -> {
                 if (image.topics().get(TOPIC).mirrored()) {
@@ -284,12 +286,14 @@ class CopyBackTest {
             });
             ok(world.operator.handOver(TOPIC, PushWorld.HANDOVER_MS));
 
-            assertThat(world.poll(() -> world.operator.status(TOPIC, 0).error() != null))
-                    .isTrue();
-            assertThat(world.operator.status(TOPIC, 0).error().code()).isEqualTo(StatusCode.RETENTION_GAP_KEPT.name());
-            ok(world.operator.stop(TOPIC, Permit.FORCE));
+            world.mirror.await(
+                    "the retained records", () -> world.mirror.log(TOPIC, 0).end() == world.log(0).end);
+            world.mirror.run(10_000);
+
+            assertThat(world.operator.status(TOPIC, 0).error()).isNull();
             assertThat(world.mirror.log(TOPIC, 0).start()).isZero();
-            assertThat(world.mirror.log(TOPIC, 0).end()).isEqualTo(world.log(0).end + 1);
+            assertThat(world.applications.countCommitted(new TopicPartition(TOPIC, 0)))
+                    .isEqualTo(written);
         });
     }
 
