@@ -81,20 +81,13 @@ public final class PushHandler {
                 .get()
                 .thenComposeAsync(
                         image -> {
-                            if (!image.mirrors().containsKey(request.mirror())) {
-                                throw MirrorHandler.unknown(request.mirror());
-                            }
-                            if (!image.brokers().supports(Feature.UNDO)) {
-                                throw new Refused(
-                                        Errors.UNSUPPORTED_VERSION.code(),
-                                        "An undo needs the same release on every node. Finish the upgrade first.");
-                            }
-                            boolean repeated = image.operations().of(request.mirror()).stream()
-                                    .anyMatch(stored -> stored.status().id().equals(id));
+                            requireSupport(request, image, Feature.UNDO, "An undo");
+
                             List<String> visible = image.topicsOf(request.mirror()).keySet().stream()
                                     .filter(name -> access.allows(AclOperation.DESCRIBE, AclResource.TOPIC, name))
                                     .toList();
-                            List<String> names = repeated ? List.of() : select(request, visible, "mirrored");
+                            List<String> names =
+                                    isRepeated(request, image, id) ? List.of() : select(request, visible, "mirrored");
                             requireSameTopics(request, image, id);
                             names.forEach(name -> authorize(
                                     name, access, AclOperation.READ, AclOperation.ALTER, AclOperation.DELETE));
@@ -123,18 +116,10 @@ public final class PushHandler {
                 .get()
                 .thenComposeAsync(
                         image -> {
-                            if (!image.mirrors().containsKey(request.mirror())) {
-                                throw MirrorHandler.unknown(request.mirror());
-                            }
-                            if (!image.brokers().supports(Feature.OPERATIONS)) {
-                                throw new Refused(
-                                        Errors.UNSUPPORTED_VERSION.code(),
-                                        "A push needs the same release on every node. Finish the upgrade first.");
-                            }
-                            boolean repeated = image.operations().of(request.mirror()).stream()
-                                    .anyMatch(stored -> stored.status().id().equals(id));
+                            requireSupport(request, image, Feature.OPERATIONS, "A push");
+
                             boolean starts = kind == Kind.PUSH && !permits.contains(Permit.OFF);
-                            List<String> names = repeated
+                            List<String> names = isRepeated(request, image, id)
                                     ? List.of()
                                     : select(
                                             request,
@@ -156,6 +141,23 @@ public final class PushHandler {
                                     OperationRequest.resolved(id, kind, names, unnamed, permits, timeoutMs));
                         },
                         InspectionHandler.SELECTION);
+    }
+
+    private static void requireSupport(
+            MirrorTopicsRequest request, ClusterImage image, Feature feature, String command) {
+        if (!image.mirrors().containsKey(request.mirror())) {
+            throw MirrorHandler.unknown(request.mirror());
+        }
+        if (!image.brokers().supports(feature)) {
+            throw new Refused(
+                    Errors.UNSUPPORTED_VERSION.code(),
+                    command + " needs the same release on every node. Finish the upgrade first.");
+        }
+    }
+
+    private static boolean isRepeated(MirrorTopicsRequest request, ClusterImage image, String id) {
+        return image.operations().of(request.mirror()).stream()
+                .anyMatch(stored -> stored.status().id().equals(id));
     }
 
     /** The selected topics from outside the mirror that the request does not name. */

@@ -104,9 +104,9 @@ record KeptList(String mirror, boolean allTopics, List<KeptItem> items, List<Not
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("topic", item.topic());
         map.put("cause", item.cause().name());
-        map.put("records", item.records());
+        map.put("records", item.records() < 0 ? null : item.records());
         map.put("exact", item.exact());
-        map.put("bytes", item.bytes());
+        map.put("bytes", item.bytes() < 0 ? null : item.bytes());
         map.put("expiry", item.expiry().name());
         map.put("expiresAtMs", item.expiresAtMs() < 0 ? null : item.expiresAtMs());
         map.put("undoable", item.undoable());
