@@ -11,6 +11,7 @@ import io.kagami.sim.mirror.Applications;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.runtime.Threshold;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.IsolationLevel;
 import org.junit.jupiter.api.Tag;
@@ -82,9 +83,10 @@ class BucketOutageTest {
             mirror.run(outageMs + 5_000);
 
             assertThat(mirror.log(TOPIC, 0).start()).isEqualTo(held ? 0 : 40);
+            // A hold gets a second entry, with the offsets to which an undo returns the groups.
             assertThat(mirror.ledger())
                     .extracting(entry -> entry.salvaged() == null)
-                    .containsExactly(held);
+                    .isEqualTo(held ? List.of(true, true) : List.of(false));
         });
     }
 }
