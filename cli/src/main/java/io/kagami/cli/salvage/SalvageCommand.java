@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -171,14 +172,20 @@ public final class SalvageCommand {
             footer = {"  kagami salvage read data/salvage/orders-0/FILE --json"})
     int read(
             @Parameters(paramLabel = "FILE", description = "A file shown by 'kagami salvage list'.") Path file,
+            @Mixin OffsetOptions range,
             @Option(names = "--base64", description = "Print keys, values and header values in base64.") boolean base64,
             @Option(names = SalvageReader.OPTION, paramLabel = "FILE", description = SalvageReader.OPTION_HELP)
                     Path serverFile,
             @Option(names = "--json", description = "Print one JSON object per record.") boolean json) {
+        range.validate(1);
         new SalvageReader(serverFile, screen).read(file, batch -> {
             if (!batch.control()) {
                 try {
-                    batch.forEach(INFLATED_BYTES_MAX, each -> print(each, base64, json));
+                    batch.forEach(INFLATED_BYTES_MAX, each -> {
+                        if (range.includes(each.offset())) {
+                            print(each, base64, json);
+                        }
+                    });
                 } catch (MalformedRecords e) {
                     throw new Refused(file + " is corrupt: " + e.getMessage(), e);
                 }

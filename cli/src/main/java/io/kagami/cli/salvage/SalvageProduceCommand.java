@@ -92,12 +92,8 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             description = "Target partition (default: the original partition, taken from the file's directory name).")
     private Integer partition;
 
-    @Option(
-            names = "--from-offset",
-            paramLabel = "OFFSET",
-            defaultValue = "0",
-            description = "Resume at this offset of the file. Requires a single FILE.")
-    private long fromOffset;
+    @Mixin
+    private OffsetOptions range;
 
     @Option(
             names = TRANSACTIONS,
@@ -136,13 +132,11 @@ public final class SalvageProduceCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        if (files.size() > 1 && fromOffset > 0) {
-            throw new ParameterException(spec.commandLine(), "--from-offset requires a single file");
-        }
+        range.validate(files.size());
         List<Job> jobs = new ArrayList<>();
         for (Path file : files) {
             jobs.add(new Job(
-                    SalvagedRecords.of(new SalvageReader(serverFile, screen), file, fromOffset),
+                    SalvagedRecords.of(new SalvageReader(serverFile, screen), file, range),
                     partition == null ? partitionOf(file) : partition));
         }
         try (Wire wire = connection.connect(clusters)) {
@@ -260,7 +254,7 @@ public final class SalvageProduceCommand implements Callable<Integer> {
                 left,
                 records.outside(),
                 "record",
-                " outside the salvaged range" + (fromOffset > 0 ? " or below --from-offset" : ""));
+                " outside the salvaged range" + (range.isLimited() ? " or the selected offsets" : ""));
         if (!left.isEmpty()) {
             screen.out().println("  skipped: " + String.join(", ", left));
         }

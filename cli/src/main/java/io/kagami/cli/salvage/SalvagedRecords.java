@@ -39,7 +39,7 @@ final class SalvagedRecords {
     private final Map<Long, List<Hidden>> hidden = new HashMap<>();
     private final SalvageName name;
     private long fromOffset;
-    private long toOffset = Long.MAX_VALUE;
+    private long toOffset;
     private long outside;
     private long count;
     private long transactional;
@@ -51,16 +51,17 @@ final class SalvagedRecords {
     private long firstMs = Long.MAX_VALUE;
     private long lastMs = -1;
 
-    private SalvagedRecords(SalvageReader reader, Path file, long fromOffset) {
+    private SalvagedRecords(SalvageReader reader, Path file, OffsetOptions range) {
         this.reader = reader;
         this.file = file;
         this.name = SalvageName.parse(String.valueOf(file.getFileName()));
-        this.fromOffset = fromOffset;
+        this.fromOffset = range.fromOffset();
+        this.toOffset = range.toOffset();
     }
 
     /** @throws Refused when the file cannot be read, or is torn or damaged */
-    static SalvagedRecords of(SalvageReader reader, Path file, long fromOffset) {
-        SalvagedRecords records = new SalvagedRecords(reader, file, fromOffset);
+    static SalvagedRecords of(SalvageReader reader, Path file, OffsetOptions range) {
+        SalvagedRecords records = new SalvagedRecords(reader, file, range);
         records.applyNamedRange();
         records.learn();
         return records;
@@ -75,7 +76,7 @@ final class SalvagedRecords {
                 .isPresent();
         if (!misplaced) {
             fromOffset = Math.max(fromOffset, name.fromOffset());
-            toOffset = name.toOffset();
+            toOffset = Math.min(toOffset, name.toOffset());
         }
     }
 
@@ -187,7 +188,7 @@ final class SalvagedRecords {
         return name.backup();
     }
 
-    /** Records outside the salvaged range, or below the requested offset. */
+    /** Records outside the salvaged range or the requested offsets. */
     long outside() {
         return outside;
     }

@@ -64,6 +64,18 @@ class SalvageCommandTest {
     }
 
     @Test
+    void readPrintsOnlyTheSelectedOffsets() {
+        assertThat(shell.run("salvage", "read", file.toString(), "--to-offset", "8"))
+                .isZero();
+        assertThat(shell.out().lines()).singleElement().asString().startsWith("7\t");
+        assertThat(shell.run("salvage", "read", file.toString(), "--from-offset", "8"))
+                .isZero();
+        assertThat(shell.out().lines()).singleElement().asString().startsWith("8\t");
+        assertThat(shell.run("salvage", "read", file.toString(), "--to-offset", "0"))
+                .isEqualTo(2);
+    }
+
+    @Test
     void aTornOrDamagedFileIsToldAndEndsWithOne() throws IOException {
         byte[] all = Files.readAllBytes(file);
         Files.write(file, Arrays.copyOf(all, all.length - 1));

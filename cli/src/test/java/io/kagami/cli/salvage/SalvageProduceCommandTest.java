@@ -116,6 +116,15 @@ class SalvageProduceCommandTest {
     }
 
     @Test
+    void aRangeEndsBeforeItsToOffsetAndKeepsATransactionThatCommitsLater() {
+        assertThat(produce("--yes", "--from-offset", "13", "--to-offset", "13")).isEqualTo(2);
+        assertThat(produce("--yes", "--from-offset", "11", "--to-offset", "14")).isZero();
+        assertThat(partitions.stored).containsExactly("1 1013 null=committed");
+        assertThat(produce("--yes", "--from-offset", "14", "--to-offset", "18")).isZero();
+        assertThat(partitions.stored).hasSize(2).last().isEqualTo("1 1015 null=committed later");
+    }
+
+    @Test
     void jsonReportsADryRunAWriteAndAFailure() {
         assertThat(produce("--json")).isZero();
         assertThat(shell.out()).startsWith("[").contains("\"records\": 5", "\"dryRun\": true", "\"written\": 0");
