@@ -71,12 +71,18 @@ final class ExpiryTimer {
         return Rows.merge(items.stream()
                 .map(item -> {
                     long remainingMs = rules.remainingMs(item, countdown(item));
+                    long pendingMs = counting.contains(item.id()) ? uncountedMs() : 0;
                     return Rows.of(
                             item,
                             rules.standing(item, countdown(item)),
-                            remainingMs < 0 ? -1 : mirror.executor().nowMs() + remainingMs);
+                            remainingMs < 0 ? -1 : mirror.executor().nowMs() + Math.max(0, remainingMs - pendingMs));
                 })
                 .toList());
+    }
+
+    /** The time that {@link #advance} would add now. Nothing was observed during a pause of the process or a slow survey, so it is limited. */
+    private long uncountedMs() {
+        return Math.min(mirror.executor().elapsedMs() - countedAtMs, intervalMs());
     }
 
     /** For a caller that only reads. It starts no load beside a write. */
@@ -104,8 +110,7 @@ final class ExpiryTimer {
     CompletableFuture<Void> advance(Inventory inventory) {
         long nowMs = mirror.executor().elapsedMs();
         ExpiryRules rules = rules(inventory);
-        // Nothing was observed during a pause of the process or a slow survey.
-        countdowns = rules.advance(countdowns, counting, Math.min(nowMs - countedAtMs, intervalMs()));
+        countdowns = rules.advance(countdowns, counting, uncountedMs());
         counting = rules.counting();
         countedAtMs = nowMs;
         boolean periodic = nowMs - storedAtMs >= mirror.config().kept().retentionMs() / WRITES_PER_RETENTION;

@@ -36,6 +36,8 @@ record LogItems(MirrorContext mirror, ConfigSync configs) {
         UNKNOWN
     }
 
+    static final String IN_UNDO = "an undo of the topic is running or unfinished; complete it first";
+
     private static final String SOURCE_SILENT =
             "the source has not confirmed the change; check the connection with the mirrors describe command";
 
@@ -219,6 +221,20 @@ record LogItems(MirrorContext mirror, ConfigSync configs) {
                         topic.role().isStopping() || topic.role().isHandingOver()
                                 ? "a failover or a handover of the topic is running; wait for its end"
                                 : null));
+    }
+
+    /** The holds of such a topic are the undo's own, and the source may have none of its records. */
+    static Item undoing(LocalTopic topic, List<PartitionStatus> parts) {
+        return new Item(
+                Item.id(topic.name(), Cause.UNDOING, topic.topicId()),
+                topic.name(),
+                topic.topicId(),
+                Cause.UNDOING,
+                whole(parts),
+                true,
+                false,
+                null,
+                IN_UNDO);
     }
 
     static Amount whole(List<PartitionStatus> parts) {

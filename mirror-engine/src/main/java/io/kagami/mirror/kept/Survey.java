@@ -18,6 +18,7 @@ import io.kagami.mirror.source.SourceConfigs;
 import io.kagami.mirror.source.SourceIdentity.Doubt;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.protocol.status.KeptItem.Cause;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -128,16 +129,19 @@ record Survey(
             boolean reported = mirror.cluster().topic(topic.name()).equals(Optional.of(topic))
                     && parts.size() == topic.partitions()
                     && parts.stream().allMatch(part -> part.log().isPresent());
-            boolean silent = !reported && (topic.role().isMirrored() || logs.isHeld(topic.name()));
+            boolean undoing =
+                    !topic.role().isMirrored() && topic.role().lastStop().isUndo() && inUndo.test(topic.name());
+            boolean silent = !reported && (topic.role().isMirrored() || undoing || logs.isHeld(topic.name()));
             if (silent) {
                 unreported.add(topic.name());
             }
             if (silent || (logs.needsSource(topic, parts) && view.of(topic.name()) == OnSource.UNKNOWN)) {
                 unknown.add(topic.name());
             }
-            logs.of(topic, parts, view.of(topic.name()))
-                    .forEach(item -> items.add(item.restrict(
-                            true, true, reported ? null : "a partition's leader has not responded; check the nodes")));
+            List<Item> found =
+                    undoing ? List.of(LogItems.undoing(topic, parts)) : logs.of(topic, parts, view.of(topic.name()));
+            found.forEach(item -> items.add(item.restrict(
+                    true, true, reported ? null : "a partition's leader has not responded; check the nodes")));
         }
         listing.byId().values().forEach(file -> items.add(file.item()));
         List<Notice> gaps = new ArrayList<>(listing.gaps());
@@ -173,7 +177,7 @@ record Survey(
                         && topic.topicId().equals(item.topicId()))
                 .isPresent();
         return item.restrict(
-                mirrored && !mirror.isFrozen(),
+                (mirrored || item.cause() == Cause.UNDOING) && !mirror.isFrozen(),
                 plain && !mirror.isFrozen(),
                 obstacle(item.topic()).orElse(null));
     }
@@ -183,7 +187,7 @@ record Survey(
         if (mirror.isFrozen()) {
             return Optional.of("the cluster is frozen");
         } else if (inUndo.test(topic)) {
-            return Optional.of("an undo of the topic is running or unfinished; complete it first");
+            return Optional.of(LogItems.IN_UNDO);
         }
         return mirror.cluster().operations().of(mirror.name()).stream()
                         .anyMatch(operation -> operation.startsPushOf(topic))

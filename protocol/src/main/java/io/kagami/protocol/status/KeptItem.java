@@ -2,6 +2,7 @@ package io.kagami.protocol.status;
 
 import io.kagami.protocol.Layout;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
 
@@ -32,11 +33,13 @@ public record KeptItem(
     public enum Cause {
         DELETED("deleted on the source", "deletes the copy and its group offsets"),
         RECREATED("recreated on the source", "deletes the copy and its group offsets, and mirrors the new topic"),
-        CONFIG_HELD("a config change would remove records", "applies the source's configs, which remove the records"),
+        CONFIG_HELD("its config was changed on the source", "applies the source's configs, which remove the records"),
         /** The source has reverted its change, or the records could not be saved to a file. */
         RECORDS_HELD("removed on the source", "removes the records"),
         HELD_AFTER_FAILOVER("held since before the failover", "lets retention and compaction run again"),
         RETENTION_GAP("halted at a retention gap", "removes the records before the gap, and resumes mirroring"),
+        /** The whole log, while its undo is running or unfinished. */
+        UNDOING("its undo has not finished", "is refused"),
         /** The log that a retention gap has emptied, if no group needed it. */
         BEFORE_GAP("removed at a retention gap"),
         UNREAD_DELETED("deleted before they were read"),
@@ -96,11 +99,14 @@ public record KeptItem(
         return records < 0 ? "?" : (exact ? "" : "up to ") + String.format(Locale.ROOT, "%,d", records);
     }
 
+    /** A time is rounded down, so that nothing expires before it. */
     public String untilText() {
         return switch (expiry) {
             case IMMINENT, SCHEDULED ->
-                Instant.ofEpochSecond(expiresAtMs / 1000).toString();
-            case STOPPED -> "you decide (expiry stopped)";
+                Instant.ofEpochMilli(expiresAtMs)
+                        .truncatedTo(ChronoUnit.MINUTES)
+                        .toString();
+            case STOPPED -> "no expiry: too much is affected";
             case EXEMPT -> "you decide (exempt)";
             case NEVER, UNKNOWN -> "you decide";
         };

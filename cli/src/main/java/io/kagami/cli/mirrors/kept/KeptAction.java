@@ -10,12 +10,14 @@ import io.kagami.cli.view.TerminalText;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.KeptItem;
+import io.kagami.protocol.status.KeptItem.Cause;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
+import java.util.Set;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -31,6 +33,8 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"  kagami mirrors kept prod", "  kagami mirrors kept prod --topics orders --json"})
 public final class KeptAction extends MirrorAction {
+    private static final String INDENT = "  ";
+
     @Parameters(index = "0", arity = "0..1", paramLabel = MIRROR_LABEL)
     private String mirror;
 
@@ -51,30 +55,75 @@ public final class KeptAction extends MirrorAction {
             printJson(list.json());
         } else {
             print(list.lines(screen));
-            List<String> commands = Stream.of(
-                            command(list, "If that was a mistake:  ", "undo", KeptItem::undoable),
-                            command(list, "If it was intended:     ", "accept", item -> item.obstacle() == null))
-                    .flatMap(Optional::stream)
-                    .toList();
-            print(
-                    commands.isEmpty()
-                            ? commands
-                            : Stream.concat(Stream.of(""), commands.stream()).toList());
+            for (List<String> advice : List.of(unfinishedUndos(list), undoneFiles(list), decision(list))) {
+                if (!advice.isEmpty()) {
+                    print(List.of(""));
+                    print(advice.stream().map(TerminalText::escape).toList());
+                }
+            }
         }
         list.warnings().forEach(this::printNote);
         return list.gaps().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
     }
 
-    /** It names one topic, because each needs its own decision. A recreated topic comes first, because it cannot wait. */
-    private Optional<String> command(KeptList list, String label, String subcommand, Predicate<KeptItem> applies) {
-        return list.items().stream()
-                .filter(applies)
-                .max(Comparator.comparing((KeptItem item) -> item.cause() == KeptItem.Cause.RECREATED)
-                        .thenComparing(KeptItem::undoable))
-                .map(item -> TerminalText.escape(label
-                        + suggest(
-                                subcommand,
-                                list.positionals(),
-                                " --topics " + CommandText.quoted(CommandText.onlyMatching(item.topic())))));
+    private List<String> unfinishedUndos(KeptList list) {
+        List<String> topics = list.topicsWith(Cause.UNDOING);
+        return topics.isEmpty()
+                ? List.of()
+                : List.of(
+                        "Keep the applications stopped. To follow or finish the undo, repeat it:",
+                        command(list, "undo", topics));
+    }
+
+    private List<String> undoneFiles(KeptList list) {
+        List<String> topics = list.topicsWith(Cause.UNDONE);
+        if (topics.isEmpty()) {
+            return List.of();
+        }
+        String ofMirror = list.mirror().isEmpty() ? "" : " " + CommandText.quoted("--mirror=" + list.mirror());
+        return List.of(
+                "To find the nodes and files with the records that an undo has removed:",
+                INDENT + suggest("ledger" + ofMirror + topicsOption(topics) + " --verbose"),
+                "To read a file, run 'kagami salvage read FILE' on its node.");
+    }
+
+    /** It names one topic, because each needs its own decision. Of the undoable ones, a recreated topic comes first, because it cannot wait. */
+    private List<String> decision(KeptList list) {
+        List<String> undoing = list.topicsWith(Cause.UNDOING);
+        Set<String> blocked = list.items().stream()
+                .filter(item -> item.obstacle() != null)
+                .map(KeptItem::topic)
+                .collect(Collectors.toSet());
+        List<KeptItem> open = list.items().stream()
+                .filter(item -> !undoing.contains(item.topic()) && (item.undoable() || !blocked.contains(item.topic())))
+                .toList();
+        if (open.isEmpty()) {
+            return List.of();
+        }
+        KeptItem example = Collections.max(
+                open, Comparator.comparing(KeptItem::undoable).thenComparing(item -> item.cause() == Cause.RECREATED));
+        List<String> topic = List.of(example.topic());
+        List<String> lines = new ArrayList<>();
+        if (list.items().stream().anyMatch(item -> !item.topic().equals(example.topic()))) {
+            lines.addAll(screen.fit("Decide for each topic. This example is for " + example.topic() + "."));
+        }
+        if (example.undoable()) {
+            lines.addAll(List.of(
+                    "If the change was a mistake, return the records to the source:", command(list, "undo", topic)));
+        }
+        if (!blocked.contains(example.topic())) {
+            lines.addAll(List.of(
+                    "If you do not need the kept records, delete them permanently:", command(list, "accept", topic)));
+        }
+        return lines;
+    }
+
+    private String command(KeptList list, String subcommand, List<String> topics) {
+        return INDENT + suggest(subcommand, list.positionals(), topicsOption(topics));
+    }
+
+    private static String topicsOption(List<String> topics) {
+        String patterns = topics.stream().map(CommandText::onlyMatching).collect(Collectors.joining(","));
+        return (patterns.startsWith("-") ? " --topics=" : " --topics ") + CommandText.quoted(patterns);
     }
 }

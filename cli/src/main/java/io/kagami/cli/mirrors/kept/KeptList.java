@@ -46,6 +46,13 @@ record KeptList(String mirror, boolean allTopics, List<KeptItem> items, List<Not
         return mirror.isEmpty() ? List.of() : List.of(mirror);
     }
 
+    List<String> topicsWith(KeptItem.Cause cause) {
+        return items.stream()
+                .filter(item -> item.cause() == cause)
+                .map(KeptItem::topic)
+                .toList();
+    }
+
     List<String> lines(Screen screen) {
         if (items.isEmpty()) {
             String none = mirror.isEmpty()
@@ -75,7 +82,7 @@ record KeptList(String mirror, boolean allTopics, List<KeptItem> items, List<Not
                     "So much of the mirror is affected at once that these changes do not expire. Undo or accept them.");
         }
         if (items.stream().anyMatch(item -> item.expiresAtMs() >= 0)) {
-            notes.add("At the time under UNTIL, Kagami accepts the change by itself and deletes the kept records.");
+            notes.add("After the time under UNTIL, Kagami accepts the change by itself and deletes the kept records.");
         }
         List<String> lines = new ArrayList<>(table.lines());
         if (!notes.isEmpty()) {

@@ -8,6 +8,8 @@ import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.KeptItem.Expiry;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -52,6 +54,26 @@ class KeptExpiryTest extends KeptScenarios {
             assertThat(world.ledger())
                     .extracting(LedgerEntry::kind)
                     .containsExactly(LedgerEntry.Kind.ACCEPTED, LedgerEntry.Kind.ACCEPTED);
+        });
+    }
+
+    @Test
+    void nothingExpiresBeforeAnyTimeThatWasShown() {
+        simulate(1, () -> {
+            delete("t1");
+            world.run(10_000);
+            LongSummaryStatistics shown = new LongSummaryStatistics();
+            for (int i = 0; i < 20; i++) {
+                shown.accept(kept().get(0).expiresAtMs());
+                world.run(400);
+            }
+            KeptItem item = kept().get(0);
+            assertThat(Instant.parse(item.untilText()).toEpochMilli()).isEqualTo(item.expiresAtMs() / 60_000 * 60_000);
+            assertThat(shown.getMax() - shown.getMin())
+                    .as("the time does not move between two counts")
+                    .isLessThan(1_000);
+            assertStays("t1", shown.getMax() - world.source.env.wallMs() - 1);
+            awaitDeletion("t1", 20_000);
         });
     }
 

@@ -51,7 +51,8 @@ public record Item(
                         Cause.CONFIG_HELD,
                         Cause.RECORDS_HELD,
                         Cause.HELD_AFTER_FAILOVER,
-                        Cause.RETENTION_GAP)
+                        Cause.RETENTION_GAP,
+                        Cause.UNDOING)
                 .noneMatch(cause -> hasCause(id, cause));
     }
 
