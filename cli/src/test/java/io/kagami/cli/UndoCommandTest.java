@@ -35,24 +35,34 @@ class UndoCommandTest {
         assertThat(shell.out()).containsIgnoringWhitespaces("would have undone the mistake in 1 topic");
     }
 
+    private void showBeforeResponse(Notice step) {
+        shell.cluster.pollsBeforeResponse.set(2);
+        MirrorOperation running = new MirrorOperation(
+                "a", MirrorOperation.Kind.UNDO, 0, MirrorOperation.State.UNDOING, 0, 1, 0, null, step);
+        shell.cluster.answers.put(
+                PrivateApi.DESCRIBE_MIRROR_OPERATIONS,
+                new DescribeMirrorOperationsResponse((short) 0, null, List.of(running)));
+    }
+
+    @Test
+    void theApplicationsAreToldToStopOnlyOnceTheUndoHasPassedItsChecks() {
+        Notice checking = StatusCode.UNDO_STEP.of(1, 5, "waiting").with("detail", null);
+        respond(Errors.INVALID_REQUEST, StatusCode.UNDO_NOT_BEGUN.of("no"));
+        showBeforeResponse(checking);
+        assertThat(undo("--yes")).isOne();
+        assertThat(shell.out() + shell.err()).doesNotContain("mirrors pause");
+
+        respond(Errors.NONE, StatusCode.UNDONE.of());
+        showBeforeResponse(checking.with("detail", "a group has members"));
+        assertThat(undo("--yes")).isZero();
+        assertThat(shell.err()).containsOnlyOnce("kagami mirrors pause prod --topics orders");
+    }
+
     @Test
     void aTerminalShowsTheStepInsteadOfABarAndTheLag() {
         respond(Errors.NONE, StatusCode.UNDONE.of());
         shell.live = true;
-        shell.cluster.pollsBeforeResponse.set(2);
-        MirrorOperation running = new MirrorOperation(
-                "a",
-                MirrorOperation.Kind.UNDO,
-                0,
-                MirrorOperation.State.UNDOING,
-                0,
-                1,
-                0,
-                null,
-                StatusCode.UNDO_STEP.of(4, 5, "writing"));
-        shell.cluster.answers.put(
-                PrivateApi.DESCRIBE_MIRROR_OPERATIONS,
-                new DescribeMirrorOperationsResponse((short) 0, null, List.of(running)));
+        showBeforeResponse(StatusCode.UNDO_STEP.of(4, 5, "writing"));
         assertThat(undo("--yes")).isZero();
         assertThat(shell.out()).contains("Step 4 of 5: writing").doesNotContain("0%", "LAG");
     }

@@ -36,6 +36,7 @@ public final class OperationView {
     private final Watch lag;
     private final LivePanel panel;
     private volatile List<String> announcement = List.of();
+    private List<String> undoAdvice = List.of();
     private Long printedAtMs;
     private String printed;
     private boolean closed;
@@ -56,6 +57,11 @@ public final class OperationView {
         } else {
             screen.fit(text).forEach(screen.err()::println);
         }
+    }
+
+    /** Prints the lines when an undo has passed its checks, and never if it is refused. They stay above the progress. */
+    public synchronized void onceUndoBegins(List<String> lines) {
+        undoAdvice = lines;
     }
 
     void show(MirrorOperation operation, Wire wire, long nowMs) {
@@ -91,9 +97,19 @@ public final class OperationView {
 
     /** The topics of an undo finish together, so its steps are its progress. */
     private synchronized void showStep(String label, MirrorOperation operation, long nowMs) {
+        Map<String, String> values = operation.waitingFor().values();
+        // The checks are part of step 1, which has a detail only once it waits.
+        boolean begun = values.get("detail") != null || !"1".equals(values.get("number"));
+        if (begun && !closed && !undoAdvice.isEmpty()) {
+            if (live) {
+                panel.erase();
+            }
+            undoAdvice.forEach(screen.err()::println);
+            undoAdvice = List.of();
+        }
         String step = Printable.text(operation.waitingFor().text());
         if (live) {
-            List<String> lines = new ArrayList<>(announcement);
+            List<String> lines = new ArrayList<>();
             lines.add(label + ", id " + operation.id());
             lines.addAll(TextFit.wrap(
                     Character.toUpperCase(step.charAt(0)) + step.substring(1),

@@ -9,6 +9,7 @@ import io.kagami.cli.mirrors.action.OperationView;
 import io.kagami.cli.option.TimeoutConverter;
 import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Screen;
+import io.kagami.cli.view.TerminalText;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.TopicResult;
@@ -20,6 +21,7 @@ import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.StatusCode;
 import java.time.Duration;
 import java.time.ZoneId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -33,7 +35,7 @@ import picocli.CommandLine.ParameterException;
         description = {
             "Reverse a mistake on the source.",
             "Returns a deleted or recreated topic, or the records that a wrong config or DeleteRecords has removed, with the same offsets."
- + " It waits until the topics' applications have stopped. Repeat the command to continue it."
+                    + " It waits until the topics' applications have stopped. Repeat the command to continue it."
         },
         footer = {
             "  kagami mirrors undo prod --topics orders",
@@ -53,7 +55,10 @@ public final class UndoAction extends OperationAction {
             description = "How long to wait for the applications, or for progress (default: 10m).")
     private Duration timeout = Duration.ofMinutes(10);
 
-    @Option(names = "--force", description = "With --to, leave out topics that share transactions with these.")
+    @Option(
+            names = "--force",
+            description =
+                    "With --to, go back even if other topics share transactions with these, or if records that an earlier undo has removed would return.")
     private boolean force;
 
     /** Null without {@code --to}. It is read once, so that the preview and the command mean the same time. */
@@ -134,8 +139,11 @@ public final class UndoAction extends OperationAction {
     protected OperationView openView() {
         OperationView view = new OperationView(screen, json, mirror, topic -> false);
         if (!dryRun) {
-            view.announce(
-                    "Stop the topics' producers and consumers now. Ctrl-C does not cancel the undo. Until its step 2, 'kagami mirrors pause' does.");
+            List<String> lines = new ArrayList<>(
+                    screen.fit(
+                            "Stop the topics' producers and consumers now. The undo continues after Ctrl-C. To cancel it during step 1, run:"));
+            lines.add("  " + TerminalText.escape(suggest("pause", List.of(mirror), given("--topics", "--exclude"))));
+            view.onceUndoBegins(lines);
         }
         return view;
     }
