@@ -61,7 +61,7 @@ final class DeleteTopicsCommand extends AdminCommand {
     @Option(names = "--dry-run", description = "Show what would be deleted, and change nothing.")
     private boolean dryRun;
 
-    @Option(names = "--yes", description = "Skip the preview and the prompt in a terminal.")
+    @Option(names = "--yes", description = Confirmation.REQUIRED_YES)
     private boolean yes;
 
     DeleteTopicsCommand(Screen screen, Clusters clusters) {
@@ -73,7 +73,7 @@ final class DeleteTopicsCommand extends AdminCommand {
         require(
                 !names.isEmpty() && names.stream().allMatch(name -> name.matches(TopicSelector.NAME)),
                 "--topic takes names of up to 249 letters, digits, dots, underscores and hyphens, and no patterns");
-        boolean asks = !dryRun && !yes && screen.keyboard() != null;
+        boolean asks = !dryRun && !yes;
         try (Wire wire = connection.connect(clusters, TopicChangeCommand.CHANGE_TIME)) {
             List<Deletion> deletions = plan(wire, dryRun || asks || json);
             if (dryRun && json) {
@@ -86,6 +86,7 @@ final class DeleteTopicsCommand extends AdminCommand {
                 return ExitCode.DONE;
             }
             if (asks) {
+                Confirmation.requireTerminal(screen, "The deletion of a topic is permanent");
                 preview(screen.terminal(), deletions);
                 Confirmation.ask(
                         screen,

@@ -44,7 +44,7 @@ public final class TakeOverCommand implements Callable<Integer> {
     @Option(names = "--dry-run", description = "Show the consequences, and change nothing.")
     private boolean dryRun;
 
-    @Option(names = "--yes", description = "Do not ask. Required without a terminal.")
+    @Option(names = "--yes", description = Confirmation.REQUIRED_YES)
     private boolean yes;
 
     @Mixin
@@ -142,9 +142,7 @@ public final class TakeOverCommand implements Callable<Integer> {
     }
 
     private void confirm() {
-        if (screen.keyboard() == null) {
-            throw new Refused("Nothing was changed. A take-over cannot be undone; to confirm it, add --yes.");
-        }
+        Confirmation.requireTerminal(screen, "A take-over cannot be undone");
         Confirmation.ask(
                 screen, "A take-over cannot be undone.", "Take over on cluster " + connection.target(clusters) + "?");
     }

@@ -125,8 +125,17 @@ class DeleteTopicsCommandTest {
     }
 
     @Test
+    void withoutATerminalNothingIsDeletedUnlessConfirmed() {
+        assertThat(run("--topic t")).isOne();
+        assertThat(run("--topic t --json")).isOne();
+        assertThat(run("--topic t --dry-run")).isZero();
+
+        assertThat(deletions).isEmpty();
+    }
+
+    @Test
     void aTopicIsDeletedByItsIdIfItHasOne() {
-        assertThat(run("--topic t,old")).isZero();
+        assertThat(run("--topic t,old --yes")).isZero();
 
         assertThat(deletions.get(0).topics())
                 .singleElement()
@@ -138,7 +147,7 @@ class DeleteTopicsCommandTest {
     void aRefusedTopicDoesNotKeepTheOthersAndUnknownCountsAreNull() {
         errors.add(Errors.TOPIC_AUTHORIZATION_FAILED);
 
-        assertThat(run("--topic t,old --json")).isOne();
+        assertThat(run("--topic t,old --json --yes")).isOne();
 
         assertThat(shell.out().replaceAll("\\s", "").replace('"', '\''))
                 .contains("'offsets':null,'groups':null")

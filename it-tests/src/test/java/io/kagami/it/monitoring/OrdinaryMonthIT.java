@@ -339,7 +339,7 @@ class OrdinaryMonthIT {
             Matcher accept = ACCEPT.matcher(remedy);
             assertThat(accept.find()).as(remedy).isTrue();
             if (commands.add(accept.group(1))) {
-                Guide.run(accept.group(1), nodes.bootstrap());
+                Guide.run(Guide.confirmed(accept.group(1)), nodes.bootstrap());
             }
         }
     }

@@ -460,7 +460,7 @@ class UndoGuideIT {
         }
 
         void run(String line) {
-            Guide.run(line.replace(PROD, mirror).replace("orders", name), nodes.bootstrap());
+            Guide.run(Guide.confirmed(line).replace(PROD, mirror).replace("orders", name), nodes.bootstrap());
         }
 
         /** Kafka has this state, and the standby has it too and mirrors new records. */

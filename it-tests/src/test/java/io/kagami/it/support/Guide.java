@@ -43,6 +43,11 @@ public record Guide(String page) {
         return result.out() + result.err();
     }
 
+    /** A test has no terminal in which to confirm an accept. */
+    public static String confirmed(String command) {
+        return command.replace("kagami mirrors accept ", "kagami mirrors accept --yes ");
+    }
+
     private String text() {
         return Checkout.read(Checkout.root().resolve(page));
     }

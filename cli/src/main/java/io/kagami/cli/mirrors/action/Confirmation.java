@@ -18,6 +18,9 @@ public final class Confirmation {
     /** No other request has this timeout, so in the shell a preview has its own connection and cannot delay the command. */
     public static final Duration PREVIEW_TIME = Duration.ofSeconds(140);
 
+    /** The help of {@code --yes} in a command that calls {@link #requireTerminal}. */
+    public static final String REQUIRED_YES = "Do not ask. Required without a terminal.";
+
     private static final String DECLINED = "Not confirmed. Nothing was changed.";
 
     @Option(names = "--yes", description = "Skip the preview and the prompt in a terminal.")
@@ -57,6 +60,13 @@ public final class Confirmation {
         terminal.println();
         screen.fit(consequence).forEach(terminal::println);
         ask(screen, question);
+    }
+
+    /** For a command that never acts unconfirmed. Call it unless the command has {@code --yes}. */
+    public static void requireTerminal(Screen screen, String consequence) {
+        if (screen.keyboard() == null) {
+            throw new Refused("Nothing was changed. " + consequence + "; to confirm it, add --yes.");
+        }
     }
 
     /** For a preview that has stated the consequence. */

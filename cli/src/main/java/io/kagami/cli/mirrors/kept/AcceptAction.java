@@ -50,8 +50,8 @@ public final class AcceptAction extends MirrorAction {
     @Option(names = "--dry-run", description = "Preview the result and change nothing.")
     private boolean dryRun;
 
-    @Mixin
-    private Confirmation confirmation;
+    @Option(names = "--yes", description = Confirmation.REQUIRED_YES)
+    private boolean yes;
 
     public AcceptAction(Screen screen, Clusters clusters) {
         super(screen, clusters);
@@ -65,10 +65,13 @@ public final class AcceptAction extends MirrorAction {
             list = KeptList.read(wire, Objects.requireNonNullElse(mirror, ""), selection);
         }
         list.warnings().forEach(this::printNote);
-        if (dryRun || list.items().isEmpty()) {
+        // An obstacle can end before the request arrives, so a request without --yes is always confirmed first.
+        boolean futile = !yes && list.items().stream().allMatch(item -> item.obstacle() != null);
+        if (dryRun || futile || list.items().isEmpty()) {
             return printUnchanged(list);
         }
-        if (confirmation.isNeeded(this) && list.items().stream().anyMatch(item -> item.obstacle() == null)) {
+        if (!yes) {
+            Confirmation.requireTerminal(screen, "Accepting a change deletes the records that are kept for it");
             list.lines(screen.terminal()).forEach(screen.terminal().out()::println);
             Confirmation.ask(screen, consequence(list), onCluster("Delete these records"));
         }
@@ -89,7 +92,10 @@ public final class AcceptAction extends MirrorAction {
             print(list.lines(screen));
             if (!list.items().isEmpty()) {
                 print(List.of(""));
-                print(screen.fit(consequence(list) + " This was a dry run; nothing was changed."));
+                print(screen.fit(
+                        dryRun
+                                ? consequence(list) + " This was a dry run; nothing was changed."
+                                : "Nothing was changed."));
             }
         }
         return ok ? ExitCode.DONE : ExitCode.FAILED;

@@ -124,7 +124,7 @@ class SavedRangesTest {
             ok(o.mirror.operator.stop(TOPIC));
             assertThat(o.mirror
                             .operator
-                            .cli("topics", "delete", "--topic", TOPIC)
+                            .cli("topics", "delete", "--topic", TOPIC, "--yes")
                             .exitCode())
                     .isZero();
             o.mirror.run(20_000);

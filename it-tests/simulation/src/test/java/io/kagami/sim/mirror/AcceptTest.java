@@ -86,6 +86,18 @@ class AcceptTest extends KeptScenarios {
     }
 
     @Test
+    void bothSuggestedCommandsNameOneUndoableTopic() {
+        simulate(1, () -> {
+            hold("t1", "cleanup.policy", "compact");
+            ok(world.operator.stop("t1"));
+            delete("t2");
+            assertThat(world.operator.cli("mirrors", "kept", "m").out())
+                    .contains("undo m --topics t2", "accept m --topics t2")
+                    .doesNotContain("--topics t1");
+        });
+    }
+
+    @Test
     void theCommandsListAndAcceptAHeldConfig() {
         simulate(1, () -> {
             hold("t1", "cleanup.policy", "compact");
@@ -102,6 +114,11 @@ class AcceptTest extends KeptScenarios {
                             .cli("mirrors", "accept", "m", "--topics", "t1", "--dry-run")
                             .exitCode())
                     .isZero();
+            assertThat(world.operator
+                            .cli("mirrors", "accept", "m", "--topics", "t1")
+                            .exitCode())
+                    .as("without a terminal")
+                    .isOne();
             assertThat(isHeld("t1")).isTrue();
             assertThat(world.operator
                             .cli("mirrors", "accept", "m", "--topics", "t1", "--yes")
