@@ -59,7 +59,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Topics with {{ $value }} partitions were deleted on the source of mirror {{ $labels.mirror }}. Kagami still has their records."
+          summary: "One or more topics were deleted on the source of mirror {{ $labels.mirror }}. Kagami still has their records."
           remedy: "List the topics with `kagami mirrors kept -- {{ $labels.mirror }}`. If that was a mistake, run `kagami mirrors undo --topics=TOPIC -- {{ $labels.mirror }}`. If it was intended, run `kagami mirrors accept --topics=TOPIC -- {{ $labels.mirror }}`, or wait until kept.retention.ms has passed, if it is set."
 
       - alert: KagamiSourceTopicRecreated
@@ -78,7 +78,7 @@ groups:
           severity: warning
         annotations:
           summary: "Mirror {{ $labels.mirror }} keeps records that its source no longer has. Their time under kept.retention.ms is almost over, so Kagami will delete this last copy within a day."
-          remedy: "List the topics and times with `kagami mirrors kept -- {{ $labels.mirror }}`. Do nothing if the changes were intended. Otherwise run `kagami mirrors undo --topics=TOPIC -- {{ $labels.mirror }}`, or add the topic to the mirror config kept.exempt to gain time."
+          remedy: "Run `kagami mirrors kept -- {{ $labels.mirror }}`, which lists the topics and times, and shows how to return or read the records. To keep them longer, add the topic to the mirror config kept.exempt. Do nothing if you do not need them."
 
       - alert: KagamiKeptExpiryStopped
         expr: max by (job, mirror) (kagami_mirror_kept_items{expiry="STOPPED"}) > 0
@@ -88,6 +88,15 @@ groups:
         annotations:
           summary: "Changes on the source have removed records from a third or more of mirror {{ $labels.mirror }}, counted in topics or bytes. That may be an accident, so Kagami keeps the records beyond kept.retention.ms."
           remedy: "List the topics with `kagami mirrors kept -- {{ $labels.mirror }}`. Run `kagami mirrors undo --topics=TOPIC -- {{ $labels.mirror }}` for mistakes, and `kagami mirrors accept --topics=TOPIC -- {{ $labels.mirror }}` for intended changes. The rest expires again when less than a third is affected."
+
+      - alert: KagamiUndoUnfinished
+        expr: max by (job, mirror) (kagami_mirror_unfinished_undos) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "An undo of mirror {{ $labels.mirror }} has stopped before its end, so a topic on Kafka may be incomplete."
+          remedy: "Keep the topic's applications stopped. Find the topic with `kagami mirrors kept -- {{ $labels.mirror }}`, and repeat the undo without --to: `kagami mirrors undo --topics=TOPIC -- {{ $labels.mirror }}`."
 
       - alert: KagamiMirrorStalled
         expr: sum by (job, mirror, reason) (kagami_mirror_stalled_partitions) > 0
@@ -134,8 +143,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The source of mirror {{ $labels.mirror }} has deleted records that a group had not read, or records of a compacted topic. Kagami has saved them, unless the mirror has salvage=false."
-          remedy: "List the topics with `kagami mirrors kept -- {{ $labels.mirror }}`. If that was a mistake, run `kagami mirrors undo --topics=TOPIC -- {{ $labels.mirror }}`. If it was intended, run `kagami mirrors accept --topics=TOPIC -- {{ $labels.mirror }}`, or wait until kept.retention.ms has passed, if it is set. If nothing was saved, find the topic with `kagami ledger --mirror={{ $labels.mirror }}`, and end the alert by adding --topics=TOPIC and --acknowledge."
+          summary: "The source of mirror {{ $labels.mirror }} has deleted records that a group had not read, or records of a compacted topic. Unless the mirror has salvage=false, Kagami has saved them in a file, which is on one node only."
+          remedy: "List the topics with `kagami mirrors kept -- {{ $labels.mirror }}`. If that was a mistake, run `kagami mirrors undo --topics=TOPIC -- {{ $labels.mirror }}`. If it was intended, run `kagami mirrors accept --topics=TOPIC -- {{ $labels.mirror }}`, or wait until kept.retention.ms has passed, if it is set. If nothing was saved, find the topic with `kagami ledger --mirror={{ $labels.mirror }}`, and end the alert with `kagami ledger --mirror={{ $labels.mirror }} --topics=TOPIC --acknowledge`."
 
       - alert: KagamiMirrorRetentionGap
         expr: |
@@ -145,7 +154,7 @@ groups:
           severity: critical
         annotations:
           summary: "The source deleted records before mirror {{ $labels.mirror }} had copied them, so neither cluster has them. More can be lost while the mirror lags."
-          remedy: "Raise the retention on the source, or remove the cause of the lag. List the lost offsets with `kagami ledger --mirror={{ $labels.mirror }}`. Undo any UNREAD_DELETED entry that was a mistake, and then add --acknowledge to that command."
+          remedy: "Raise the retention on the source, or remove the cause of the lag. List the lost offsets with `kagami ledger --mirror={{ $labels.mirror }}`. Undo any UNREAD_DELETED entry that was a mistake, and then run `kagami ledger --mirror={{ $labels.mirror }} --acknowledge`."
 
       - alert: KagamiSourceWrittenAfterDrain
         expr: max by (job, mirror) (kagami_mirror_source_records_after_drain) > 0
@@ -313,7 +322,7 @@ groups:
           severity: critical
         annotations:
           summary: "Offsets {{ $labels.first_offset }} to {{ $labels.last_offset }} of {{ $labels.topic }}-{{ $labels.partition }} were damaged, and no intact copy was found. Consumers on Kagami cannot get those records."
-          remedy: "Review the loss with `kagami ledger`, and tell the topic's owners. Then add --acknowledge to that command."
+          remedy: "Review the loss with `kagami ledger`, and tell the topic's owners. Then run `kagami ledger --topics=TOPIC --acknowledge`."
 
       - alert: KagamiFileDamaged
         expr: kagami_damaged_files > 0

@@ -266,6 +266,23 @@ tests:
         exp_samples:
           - {labels: '{alertname="KagamiMirrorPartitionFailed"}', value: 1}
 
+  - name: an undo stays unfinished until it is repeated
+    interval: 1m
+    input_series:
+      - {series: 'kagami_mirror_unfinished_undos{job="kagami", instance="a", mirror="m"}', values: 0 1x3 0x3}
+      - {series: 'kagami_mirror_unfinished_undos{job="kagami", instance="b", mirror="m"}', values: 0x8}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples: []
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="KagamiUndoUnfinished", severity="critical"}', value: 1}
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples: []
+
   - name: the bucket denies access for a while
     interval: 1m
     input_series:
