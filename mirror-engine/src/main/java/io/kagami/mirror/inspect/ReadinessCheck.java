@@ -153,7 +153,11 @@ public final class ReadinessCheck {
     }
 
     private List<LocalTopic> stopped() {
-        return mirror.isFrozen() ? List.of() : selection.leftStopped(mirror, source);
+        return mirror.isFrozen()
+                ? List.of()
+                : selection.leftStopped(mirror, source).stream()
+                        .filter(topic -> !isInUndo(topic.name()))
+                        .toList();
     }
 
     private CompletableFuture<Void> onTopics(ClusterMetadata metadata) {
@@ -291,6 +295,34 @@ public final class ReadinessCheck {
         active = remaining;
     }
 
+    private boolean isInUndo(String topic) {
+        return mirror.cluster()
+                .topic(topic)
+                .filter(found -> found.role().lastStop().isUndo())
+                .isPresent();
+    }
+
+    /** An undo may have emptied the log, or the source's topic. */
+    private void checkPushesAndUndos() {
+        mirror.cluster().topicsOf(mirror.name()).stream()
+                .map(LocalTopic::name)
+                .filter(name -> isInUndo(name) && selected.matches(name))
+                .forEach(name -> findings.add(
+                        FindingKind.NOT_MIRRORED.of(Severity.ERROR, name, StatusCode.UNDO_UNFINISHED.of())));
+        List<PushedTopic> pushed = selection.pushed().stream()
+                .filter(topic -> !isInUndo(topic.name()))
+                .toList();
+        Pushes.failure(pushed).ifPresent(cause -> add(Severity.ERROR, FindingKind.PUSH, cause));
+        if (!pushed.isEmpty()) {
+            add(
+                    Severity.WARNING,
+                    FindingKind.PUSH,
+                    StatusCode.TOPIC_PUSHED
+                            .of(mirror.name())
+                            .with(Notice.SUBJECTS, Texts.named(pushed, PushedTopic::name)));
+        }
+    }
+
     private CheckClusterMirrorResponse result(StatusSnapshot statuses, Assessor.Forecast forecast) {
         checkIdentities(statuses, forecast);
         selection
@@ -299,15 +331,8 @@ public final class ReadinessCheck {
         if (active.isEmpty() && selection.refused().isEmpty()) {
             add(Severity.ERROR, FindingKind.NO_MATCH, StatusCode.NO_ACTIVE_TOPIC.of());
         }
-        Pushes.failure(selection.pushed()).ifPresent(cause -> add(Severity.ERROR, FindingKind.PUSH, cause));
-        if (!selection.pushed().isEmpty()) {
-            add(
-                    Severity.WARNING,
-                    FindingKind.PUSH,
-                    StatusCode.TOPIC_PUSHED
-                            .of(mirror.name())
-                            .with(Notice.SUBJECTS, Texts.named(selection.pushed(), PushedTopic::name)));
-        }
+
+        checkPushesAndUndos();
         findings.addAll(tails.findings(stopped(), compared));
         statuses.notes().forEach(note -> add(Severity.WARNING, FindingKind.SOURCE, note));
         long lagMs = checkPartitions(statuses);

@@ -14,6 +14,7 @@ import java.util.List;
 /** What a mirror keeps although its source no longer has it. The values are 0 on all nodes but the mirror's coordinator. */
 public final class KeptMeters {
     private volatile List<KeptItem> rows = List.of();
+    private volatile int unfinishedUndos;
 
     /** Returns the meters, which the caller removes. */
     List<Meter> register(MeterRegistry registry, Tags tags) {
@@ -33,10 +34,17 @@ public final class KeptMeters {
                     .tags(tags.and("expiry", expiry.name()))
                     .register(registry));
         }
+        meters.add(Gauge.builder("kagami.mirror.unfinished.undos", () -> unfinishedUndos)
+                .tags(tags)
+                .register(registry));
         return meters;
     }
 
     public void publish(List<KeptItem> current) {
         rows = current;
+    }
+
+    public void publishUnfinishedUndos(int topics) {
+        unfinishedUndos = topics;
     }
 }

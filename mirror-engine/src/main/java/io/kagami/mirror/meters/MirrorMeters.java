@@ -277,6 +277,7 @@ public final class MirrorMeters {
         groups(0, 0);
         sourceTail(0, 0);
         kept.publish(List.of());
+        kept.publishUnfinishedUndos(0);
         cut(-1, false);
     }
 

@@ -17,10 +17,12 @@ public interface BackupPoints {
     record Topic(Uuid topicId, Map<String, String> overrides, List<Log> logs) {}
 
     /**
+     * @param index the metadata index at which it began
      * @param cutRows and {@code coveredRows} are the mirror's rows in the {@link FailoverStore} at that time
      */
     record Point(
             String key,
+            long index,
             long timeMs,
             Map<String, Topic> topics,
             Map<String, ByteBuffer> cutRows,

@@ -124,7 +124,7 @@ public record LedgerEntry(
         TAIL_BACKUP,
         /** Records that only the target of a push had, saved before its topic was recreated. */
         TARGET_SALVAGED,
-        /** Records that an undo has removed, because they were written after its point. The mark is the stop id. */
+        /** Records that an undo has removed, because they were written after its point. The mark is the stop id, or its complement for a copy of earlier ones. */
         UNDONE,
         /** An operator or the expiry has given up kept records of a topic. The partition and the offsets are -1, and the mark identifies the items. */
         ACCEPTED

@@ -357,11 +357,16 @@ public enum Remedy {
     SET_KEPT_RETENTION("Set the mirror config kept.retention.ms, for example to 604800000 for seven days"),
     UNDO_TO_POINT(
             "To undo what it has mirrored, such as bad records, a group reset or a purge, add --to with a time before the mistake"),
-    UNDO_AGAIN("Fix the cause, then repeat the undo, which continues where it has ended"),
+    UNDO_AGAIN(
+            "Fix the cause, such as a running producer. Then repeat the undo without --to, which continues where it has ended"),
     SELECT_SHARING_TOPICS("Add them to --topics, or add --force if their transactions may become partial"),
     RECOVER_POINT("If you have a backup, return the topic from it as in docs/operate/backup.md"),
     FAIL_BACK("To return it to Kafka, see docs/mirror/failback.md"),
-    UNDO_WITHOUT_FILE("If the file is lost, add --to with a time before the deletion"),
+    UNDO_WITHOUT_FILE("If a salvage file is lost, add --to with a time before the deletion"),
+    CHECK_UNDO_NAME(
+            "Check the name. If Kagami has deleted its copy, return the topic from the backup as in docs/operate/backup.md"),
+    UNDO_EARLIER(
+            "If that undo was right, nothing is left to do. Otherwise give an earlier time, or add --force to bring those records back"),
     CHOOSE_TRANSACTIONS(
             "Add --transactions=skip if they were computed from other topics, or --transactions=append if their producer will not send them again"),
     ADD_DISK_SPACE("Add disk space, mirror fewer topics, or set a later start position");

@@ -1095,6 +1095,15 @@ public enum StatusCode {
             "the topic has been failed over, so applications may be using it on this cluster",
             Remedy.FAIL_BACK),
     UNDO_IMPOSSIBLE(DIFFERS, "the topic cannot be undone: {reason}", Remedy.RECOVER_POINT),
+    UNDO_NO_COPY(DIFFERS, "the mirror has no topic with this name", Remedy.CHECK_UNDO_NAME),
+    UNDO_GIVEN_UP(
+            DIFFERS,
+            "the undo was given up, because it could not read the records to restore, or save the later ones; see the server log. The source is unchanged, and the topic is mirrored again",
+            Remedy.UNDO_WITHOUT_FILE),
+    UNDO_REVERSES_UNDO(
+            DIFFERS, "the point of {time} has records that the undo of {undone} has removed", Remedy.UNDO_EARLIER),
+    UNDO_RUNNING(
+            DIFFERS, "another undo of these topics is running; follow it with `kagami mirrors wait NAME {operation}`"),
     UNDO_NO_POINT(DIFFERS, "no point of the backup can be used: {reason}"),
     UNDO_FILE_UNAVAILABLE(
             DIFFERS, "the file with the deleted records cannot be read: {reason}", Remedy.UNDO_WITHOUT_FILE),
@@ -1109,24 +1118,23 @@ public enum StatusCode {
             DIFFERS, "stop the topic's producers< and all members of the groups {groups}>; the undo waits for that"),
     UNDO_RESTORES(DIFFERS, "the source's topic {mistake}; records that return at their offsets: <{bound} >{records}"),
     UNDO_APPENDS(
-            DIFFERS,
-            "records that were written to the source since, and that follow at new offsets: <{bound} >{records}"),
+            DIFFERS, "records were written after the mistake, and are appended at new offsets: <{bound} >{records}"),
     UNDO_MOVES_PARTITIONS(
             DIFFERS,
             "the source's new topic has {source} partitions and the old one had {destination}, so appended keys may be in other partitions than before"),
     UNDO_TO_POINT(
             DIFFERS,
-            "the topic and its groups return to {time}; later records that leave it, and are kept: <{bound} >{records}"),
+            "the topic and its groups return to {time}; later records are removed from it, and saved in salvage files: <{bound} >{records}"),
     UNDO_WITHOUT_CUT(
             TEARS,
-            "the point has no consistent cut, so transactions of that time can be partial, or be repeated by their applications"),
+            "if the topic's applications use transactions, those of that time can be partial or be repeated, because the point has no consistent cut"),
     UNDO_CONFIGS(DIFFERS, "the source's topic gets {configs}"),
     UNDO_REWINDS(REPEATS, "these groups move back, and read records again: {groups}"),
     UNDO_KEEPS_HISTORY(
             DIFFERS, "Kagami keeps its longer history and its own retention, and the source gets only what it retains"),
     UNDO_RECREATES(
             DIFFERS,
-            "if records must return or leave, the source's topic is deleted and created again, with a new ID and a new placement of its replicas"),
+            "Kagami deletes the topic on the source and creates it again, unless only configs or group offsets must return; it gets a new ID and a new placement of its replicas"),
     UNDO_UNSAVED(
             DIFFERS,
             "Kagami saves deleted records only if a group has not read them, and has saved none of the partitions {partitions}; if those have lost records too, undo with --to"),

@@ -94,6 +94,7 @@ record PointContents(BucketReader reader, Point point, ClusterImage image, Strin
                         .forEach(batch -> batch.forEach(InflationLimit.bytesMax(), record -> replay(record, tables))));
         return new BackupPoints.Point(
                 point.key().path(),
+                point.key().round(),
                 point.key().timeMs(),
                 found,
                 tables.get(Table.CUT.code()),

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.protocol.MirrorMessages;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.undo.UndoWorld.Snapshot;
@@ -238,9 +239,37 @@ class UndoMistakesTest {
             Node holder = world.mirror.leader(TOPIC, 0);
             MirrorResponse response = world.undoDespite(
                     null, () -> !world.mirror.topic(TOPIC).mirrored(), () -> world.mirror.kill(holder, false));
-            assertThat(refusal(response)).contains(StatusCode.UNDO_IMPOSSIBLE);
+            assertThat(refusal(response)).contains(StatusCode.UNDO_GIVEN_UP);
             assertThat(world.snapshot()).isEqualTo(damaged);
             assertThat(world.mirror.topic(TOPIC).mirrored()).isTrue();
+        });
+    }
+
+    @Test
+    @Tag("full")
+    void anUndoThatHasLostItsFileFailsTheCheckAndEndsWithoutItsCommand() {
+        UndoWorld.simulate(3, world -> {
+            mirrored(world);
+            deleteRecords(world);
+            Snapshot damaged = world.snapshot();
+            Node holder = world.mirror.leader(TOPIC, 0);
+            world.timeoutMs = 1_000;
+
+            MirrorResponse response = world.undoDespite(
+                    null, () -> !world.mirror.topic(TOPIC).mirrored(), () -> world.mirror.kill(holder, false));
+
+            assertThat(refusal(response)).containsExactly(StatusCode.UNDO_UNFINISHED);
+            assertThat(world.mirror.operator.check("all").findings())
+                    .anyMatch(finding -> finding.severity() == MirrorMessages.Severity.ERROR
+                            && finding.notice().is(StatusCode.UNDO_UNFINISHED));
+            assertThat(world.simulated.nodes().stream()
+                            .filter(Node::running)
+                            .mapToDouble(node -> node.mirrorGauge("unfinished.undos"))
+                            .sum())
+                    .isEqualTo(1);
+            world.mirror.await(
+                    "the restore", 600_000, () -> world.mirror.topic(TOPIC).mirrored());
+            assertThat(world.snapshot()).isEqualTo(damaged);
         });
     }
 

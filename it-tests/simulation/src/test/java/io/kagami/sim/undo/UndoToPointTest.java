@@ -10,10 +10,12 @@ import static io.kagami.sim.undo.UndoWorld.SYNCS_MS;
 import static io.kagami.sim.undo.UndoWorld.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.ReadCommitted;
+import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.undo.UndoWorld.Snapshot;
 import io.kagami.sim.world.Node;
 import java.util.List;
@@ -175,6 +177,63 @@ class UndoToPointTest {
 
             ok(world.undo(timeMs));
             requireUndone(world, world.undo(timeMs), before);
+        });
+    }
+
+    @Test
+    @Tag("full")
+    void aLaterTimeReturnsTheRemovedRecordsOnlyWithForce() {
+        UndoWorld.withBackup(1, world -> {
+            world.mirrorTopic(Map.of());
+            Snapshot good = world.snapshot();
+            long earlier = point(world);
+            writeBadRecords(world);
+            Snapshot bad = world.snapshot();
+            long later = point(world);
+            ok(world.undo(earlier));
+
+            assertThat(refusal(world.undo(later))).containsExactly(StatusCode.UNDO_REVERSES_UNDO);
+            assertThat(world.snapshot()).isEqualTo(good);
+            requireUndone(world, world.undo(later, Permit.FORCE), bad);
+        });
+    }
+
+    @Test
+    @Tag("full")
+    void itWaitsForASlowProducer() {
+        UndoWorld.withBackup(1, world -> {
+            world.mirrorTopic(Map.of());
+            Snapshot before = world.snapshot();
+            long timeMs = point(world);
+            SourceLog log = world.log(0);
+            for (long atMs = 12_000; atMs <= 60_000; atMs += 12_000) {
+                world.source.env.after(atMs, () -> {
+                    assertThat(world.mirror.topic(TOPIC).mirrored()).isTrue();
+                    log.put(world.record("slow", "v"));
+                });
+            }
+
+            requireUndone(world, world.undo(timeMs), before);
+        });
+    }
+
+    @Test
+    @Tag("full")
+    void aWriteIntoTheNewTopicIsSavedAndThePushStartsOver() {
+        UndoWorld.withBackup(1, world -> {
+            world.mirrorTopic(Map.of());
+            Snapshot before = world.snapshot();
+            long timeMs = point(world);
+            writeBadRecords(world);
+
+            MirrorResponse response = world.undoDespite(
+                    timeMs, () -> world.mirror.topic(TOPIC).role().isPushed(), () -> world.log(0)
+                            .put(world.record("late", "v")));
+
+            assertThat(codes(ok(response))).startsWith(StatusCode.UNDONE).contains(StatusCode.PUSH_SALVAGED);
+            assertThat(world.snapshot()).isEqualTo(before);
+            world.requireStandby();
+            assertThat(world.keptCauses()).containsExactlyInAnyOrder("UNDONE", "TAIL");
         });
     }
 

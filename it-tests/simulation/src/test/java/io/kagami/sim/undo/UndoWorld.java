@@ -43,10 +43,10 @@ final class UndoWorld extends TargetWorld {
     /** Longer than a sync of the configs and the offsets, and than the coverage of those. */
     static final long SYNCS_MS = 15_000;
 
-    static final long TIMEOUT_MS = 120_000;
-
     /** Null without a backup. */
     final SimBucket bucket;
+
+    long timeoutMs = 120_000;
 
     private int written;
     private int commands;
@@ -186,7 +186,7 @@ final class UndoWorld extends TargetWorld {
                         List.of(),
                         Stream.of(permits).map(Permit::option).toList(),
                         "undo-" + ++commands,
-                        TIMEOUT_MS,
+                        timeoutMs,
                         null)
                 .withToTime(toTimeMs);
     }

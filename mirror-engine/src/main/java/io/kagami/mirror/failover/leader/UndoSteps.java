@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -95,6 +96,12 @@ final class UndoSteps {
     }
 
     private CompletableFuture<Void> prepend(Prefix prefix, Position log) {
+        part.note("restoring the deleted records from salvage files, which needs these nodes: "
+                + prefix.files().stream()
+                        .map(LogRewrite.SavedFile::node)
+                        .distinct()
+                        .map(String::valueOf)
+                        .collect(Collectors.joining(", ")));
         List<Source> sources = new ArrayList<>();
         for (int i = 0; i < prefix.files().size(); i++) {
             LogRewrite.SavedFile file = prefix.files().get(i);
@@ -122,15 +129,15 @@ final class UndoSteps {
                 .thenCompose(whole -> {
                     // A longer history than the point's is lost by a refill too.
                     boolean onlyLater = whole || (grown && log.startOffset() >= point.startOffset());
-                    return keep(
-                                    onlyLater ? Math.max(log.startOffset(), point.endOffset()) : log.startOffset(),
-                                    log.endOffset(),
-                                    point)
+                    long later = Math.min(log.endOffset(), Math.max(log.startOffset(), point.endOffset()));
+                    return keep(onlyLater ? later : log.startOffset(), later, ~stopId, "replaced")
+                            .thenCompose(replaced -> keep(later, log.endOffset(), stopId, "removed"))
                             .thenCompose(kept -> whole
                                     ? firstRetained()
                                             .thenAccept(first -> refilled = first >= 0)
                                             .thenCompose(known -> truncate(point.endOffset(), log))
                                     : retain(log)
+                                            .thenRun(() -> part.note("restoring the records from the backup"))
                                             .thenCompose(retained -> refill.run(
                                                     List.of(backup), point.startOffset(), point.removedOffset()))
                                             .thenRun(() -> refilled = true));
@@ -161,12 +168,13 @@ final class UndoSteps {
     }
 
     /** The mirror config {@code salvage} does not apply, because the source's topic is deleted next. */
-    private CompletableFuture<Void> keep(long fromOffset, long toOffset, Rewind point) {
+    private CompletableFuture<Void> keep(long fromOffset, long toOffset, long mark, String what) {
         if (fromOffset >= toOffset) {
             return completedFuture(null);
         }
         part.note("saving the records that were written after the point");
-        String action = "removed by an undo, which returned the topic to " + Instant.ofEpochMilli(point.pointTimeMs());
+        String action =
+                what + " by an undo, which returned the topic to " + Instant.ofEpochMilli(rewound.pointTimeMs());
         return flow.on(mirror.local().salvage(id, fromOffset, toOffset))
                 .thenCompose(saved -> saved.map(file -> flow.on(mirror.ledger()
                                         .add(id.ledgerEntry(
@@ -174,7 +182,7 @@ final class UndoSteps {
                                                 LedgerEntry.Kind.UNDONE,
                                                 fromOffset,
                                                 toOffset - 1,
-                                                stopId,
+                                                mark,
                                                 file.bytes(),
                                                 action,
                                                 file)))

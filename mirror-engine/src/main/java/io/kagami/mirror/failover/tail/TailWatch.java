@@ -95,7 +95,8 @@ public final class TailWatch {
     /** With {@code topics.exclude}, the operator says that a topic's source no longer matters. */
     private Stream<LocalTopic> watched() {
         return stopped()
-                .filter(topic -> !topic.role().isPushedBy(mirror.name()))
+                .filter(topic -> !topic.role().isPushedBy(mirror.name())
+                        && !topic.role().lastStop().isUndo())
                 .filter(topic ->
                         isRecentDrain(topic) || mirror.config().exclude().excludedBy(topic.name()) == null);
     }

@@ -11,6 +11,7 @@ import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.mirror.sync.covered.CoveredStore;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.mirror.undo.core.LogRewrite.Rewind;
+import io.kagami.protocol.ledger.LedgerEntry;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -110,5 +111,16 @@ record PastState(MirrorContext mirror, BackupPoints.Point point, Optional<PastCu
     /** If so, a group without an offset had committed nothing. Otherwise its first commit may not have been synced yet. */
     boolean isAtCut(String name) {
         return cut.filter(past -> past.partitions().containsKey(name)).isPresent();
+    }
+
+    /** Whether the entry is that of a later undo, which has removed records that this state has. */
+    boolean reverses(LedgerEntry entry) {
+        return entry.kind() == LedgerEntry.Kind.UNDONE
+                && entry.mark() > point.index()
+                && entry.timeMs() > point.timeMs()
+                && point.topics().containsKey(entry.topic())
+                && topic(entry.topic()).topicId().equals(entry.topicId())
+                && entry.firstOffset()
+                        < rewind(entry.topic(), entry.partition()).endOffset();
     }
 }

@@ -84,6 +84,13 @@ final class UndoProgress {
         show(null);
     }
 
+    /** The text of a pending stop is about a failover, so only its partitions are shown. */
+    static String detailOf(Notice waitingFor) {
+        return waitingFor.is(StatusCode.STOP_PENDING)
+                ? waitingFor.values().getOrDefault("partitions", waitingFor.cause())
+                : waitingFor.cause();
+    }
+
     void show(String text) {
         detail = text;
     }
@@ -95,15 +102,15 @@ final class UndoProgress {
      */
     CompletableFuture<Void> await(boolean showsProgress, Supplier<CompletableFuture<Optional<String>>> check) {
         MirrorExecutor clock = context.mirror().executor();
+        // The watch for writes takes its time even if there are none.
+        long timeoutMs = Math.max(operation.request().timeoutMs(), ApplicationWatch.QUIET_MS + HEARTBEAT_MS);
         AtomicLong sinceMs = new AtomicLong(clock.elapsedMs());
         return check.get()
                 .thenCompose(first -> context.flow().iterate(first, Optional::isEmpty, reason -> {
                     if (showsProgress && !reason.orElseThrow().equals(detail)) {
                         sinceMs.set(clock.elapsedMs());
                     }
-                    if (operation.hasEnded()
-                            || clock.elapsedMs() - sinceMs.get()
-                                    > operation.request().timeoutMs()) {
+                    if (operation.hasEnded() || clock.elapsedMs() - sinceMs.get() > timeoutMs) {
                         throw new LocalCluster.Refused(
                                 Errors.REQUEST_TIMED_OUT.code(), "the timeout has passed: " + reason.orElseThrow());
                     }
@@ -158,10 +165,7 @@ final class UndoProgress {
                 .iterate(Optional.<MirrorResponse>empty(), Optional::isPresent, running -> context.retry(
                                 () -> context.submit().apply(request))
                         .thenApply(status -> {
-                            show(
-                                    status.waitingFor() == null
-                                            ? null
-                                            : status.waitingFor().cause());
+                            show(status.waitingFor() == null ? null : detailOf(status.waitingFor()));
                             return Optional.ofNullable(status.result());
                         }))
                 .thenApply(ended -> {

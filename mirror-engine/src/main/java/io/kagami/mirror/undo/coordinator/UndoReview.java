@@ -10,6 +10,8 @@ import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.TopicResults;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LossLedger;
+import io.kagami.protocol.command.Times;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -61,7 +63,8 @@ final class UndoReview {
         List<String> mirrored = new ArrayList<>();
         names.forEach(name -> refusal(name).ifPresentOrElse(cause -> refuse(name, cause), () -> mirrored.add(name)));
         return findPast(mirrored)
-                .thenCompose(found -> settled(mirrored))
+                .thenCompose(found -> refuseReversals(mirrored))
+                .thenCompose(checked -> settled(mirrored))
                 .thenCompose(reviews -> context.flow()
                         .each(
                                 reviews,
@@ -83,7 +86,7 @@ final class UndoReview {
                 .filter(found -> mirror.name().equals(found.mirror()))
                 .orElse(null);
         if (topic == null) {
-            return Optional.of(StatusCode.UNDO_IMPOSSIBLE.of("this mirror has no copy of it"));
+            return Optional.of(StatusCode.UNDO_NO_COPY.of());
         } else if (!topic.role().isMirrored()) {
             return Optional.of(StatusCode.UNDO_OF_STOPPED.of());
         } else if (topic.role().isForwarded()) {
@@ -128,6 +131,19 @@ final class UndoReview {
                             names.forEach(name -> refuse(name, StatusCode.UNDO_NO_POINT.of(Texts.reason(failure))));
                             names.clear();
                         }));
+    }
+
+    /** A relative time moves, so a repeated command could otherwise return the records that its first run has removed. */
+    private CompletableFuture<?> refuseReversals(List<String> names) {
+        return past == null || request.selection().permits().contains(Permit.FORCE)
+                ? completedFuture(null)
+                : context.retry(mirror.ledger()::entriesWithFiles).thenAccept(entries -> entries.stream()
+                        .map(LossLedger.FileEntry::entry)
+                        .filter(entry -> names.contains(entry.topic()) && past.reverses(entry))
+                        .forEach(entry -> refuse(
+                                entry.topic(),
+                                StatusCode.UNDO_REVERSES_UNDO.of(
+                                        Times.format(past.timeMs()), Times.format(entry.timeMs())))));
     }
 
     private Optional<Notice> sharing(String name, List<String> selected, Map<String, Set<Long>> producers) {

@@ -65,6 +65,8 @@ final class UndoRun {
             StatusCode.PUSH_ADVANCES,
             StatusCode.PUSH_HOLES);
 
+    private static final int PUSHES_MAX = 3;
+
     private final UndoContext context;
     private final MirrorContext mirror;
     private final Operation operation;
@@ -148,7 +150,7 @@ final class UndoRun {
 
     private CompletableFuture<Void> steps() {
         return stop().thenCompose(stopped -> prepare())
-                .thenCompose(prepared -> push())
+                .thenCompose(prepared -> push(1))
                 .thenCompose(pushed -> handOver());
     }
 
@@ -169,13 +171,17 @@ final class UndoRun {
                         .thenApply(statuses -> at(Position.STOPPING).isEmpty()
                                 ? Optional.empty()
                                 : Optional.of(StopRules.waitingFor(statuses.all())
-                                        .map(Notice::cause)
+                                        .map(UndoProgress::detailOf)
                                         .orElse("the partitions are being released")))));
     }
 
     private List<TopicReview> requirePossible(List<TopicReview> reviews) {
         review.refusals().values().stream().findFirst().ifPresent(cause -> {
-            throw new Halt(cause);
+            throw new Halt(
+                    cause.is(StatusCode.TOPIC_PAUSED)
+                            ? StatusCode.UNDO_NOT_BEGUN.of(
+                                    "a pause has cancelled the undo; the topic stays paused until you resume it")
+                            : cause);
         });
         reviews.forEach(TopicReview::requirePossible);
         return reviews;
@@ -299,16 +305,24 @@ final class UndoRun {
 
     /** The source is as it was, so mirroring can continue. */
     private CompletableFuture<?> giveUp() {
-        String reason =
-                "the records to restore could not be read, or the later ones could not be saved; see the server log";
+
         return progress.run(
                         Kind.RESTORE,
                         Stream.concat(in(Stage.ABANDONED).stream(), in(Stage.PLANNED).stream())
                                 .toList())
                 .thenAccept(results -> {
                     requireSuccess(results);
-                    throw new Halt(StatusCode.UNDO_IMPOSSIBLE.of(reason));
+                    throw new Halt(StatusCode.UNDO_GIVEN_UP.of());
                 });
+    }
+
+    /** A write that slips into the new topic fails the push. The next attempt waits for that producer, and salvages its records. */
+    private CompletableFuture<Void> push(int attempt) {
+        return push().exceptionallyCompose(failure -> attempt < PUSHES_MAX
+                        && pushed().stream()
+                                .anyMatch(topic -> topic.push().divergence().isPresent())
+                ? push(attempt + 1)
+                : CompletableFuture.failedFuture(failure));
     }
 
     /** A write that slips in before the source's topic is deleted makes the push refuse, and is appended by the next attempt. */
@@ -365,12 +379,15 @@ final class UndoRun {
         Map<String, UndoTarget.State> sources = new HashMap<>();
         progress.begin(Step.APPEND);
         return progress.await(false, () -> context.flow()
-                        .each(names, UndoContext.TOPICS_AT_ONCE, name -> context.retry(
-                                        () -> context.target().read(context.topic(name)))
-                                .thenCompose(source -> {
-                                    sources.put(name, source);
-                                    return applications.users(context.topic(name), source);
-                                }))
+                        .each(
+                                Stream.concat(names.stream(), failedPushes().stream())
+                                        .toList(),
+                                UndoContext.TOPICS_AT_ONCE,
+                                name -> context.retry(() -> context.target().read(context.topic(name)))
+                                        .thenCompose(source -> {
+                                            sources.put(name, source);
+                                            return applications.users(context.topic(name), source);
+                                        }))
                         .thenApply(UndoRun::joined))
                 .thenCompose(
                         quiet -> context.flow().each(names, 1, name -> new StoppedTopic(context, context.topic(name))
@@ -457,12 +474,12 @@ final class UndoRun {
             } else if (isDone(name)) {
                 results.add(TopicResult.of(name, Errors.NONE, outcome(name, notices)));
             } else if (context.isUnderWay(name)) {
-                results.add(
+                // The remedy of a step's own failure would not finish the undo.
+                results.add(TopicResults.invalidState(
+                        name,
                         failure instanceof Halt
-                                ? TopicResults.plus(
-                                        TopicResults.invalidState(name, cause), List.of(Undos.unfinished(null)))
-                                : TopicResults.invalidState(
-                                        name, Undos.unfinished(failure == null ? null : Texts.reason(failure))));
+                                ? Undos.unfinished(cause.cause()).with("cause", cause.code())
+                                : Undos.unfinished(failure == null ? null : Texts.reason(failure))));
             } else {
                 results.add(
                         TopicResults.invalidState(name, Objects.requireNonNullElse(cause, StatusCode.SUPERSEDED.of())));

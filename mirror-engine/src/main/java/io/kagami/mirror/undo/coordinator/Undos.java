@@ -7,6 +7,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
+import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.failover.tail.Tails;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
@@ -26,17 +27,20 @@ import io.kagami.mirror.undo.core.UndoPlan;
 import io.kagami.mirror.undo.core.UndoPlan.Position;
 import io.kagami.mirror.undo.core.UndoPlan.Stage;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Remedy;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -69,6 +73,9 @@ public final class Undos {
 
     private final Map<MirrorPartition, Attempts> attempts = new HashMap<>();
 
+    /** The abandoned plans whose restore this coordinator has begun. */
+    private final Set<String> restored = new HashSet<>();
+
     /** Null unless one is running. */
     private CompletableFuture<Void> sweep;
 
@@ -94,6 +101,7 @@ public final class Undos {
     }
 
     public void onMetadata() {
+        watchUnfinished();
         if (!ended().isEmpty()) {
             sweep();
         }
@@ -133,6 +141,7 @@ public final class Undos {
         Running started = new Running(operation.request(), run, new CompletableFuture<>());
         operation.request().selection().topics().forEach(topic -> running.put(topic, started));
         operation.waitingFor(run::progress);
+        watchUnfinished();
         // A sweep that began earlier must not delete the new plan.
         Stages.forward(
                 sweep().thenCompose(swept -> run.run()).thenCompose(results -> {
@@ -152,9 +161,7 @@ public final class Undos {
         if (!repeated) {
             return completedFuture(topics.stream()
                     .map(topic -> TopicResults.invalidState(
-                            topic,
-                            StatusCode.UNDO_NOT_BEGUN.of("another undo of these topics is running, as operation "
-                                    + other.request().id())))
+                            topic, StatusCode.UNDO_RUNNING.of(other.request().id())))
                     .toList());
         }
         operation.waitingFor(other.run()::progress);
@@ -176,11 +183,38 @@ public final class Undos {
         return StatusCode.UNDO_UNFINISHED.of().with("reason", reason);
     }
 
-    /** Names the topics whose undo needs its command again. */
-    public List<Notice> notes() {
-        List<String> topics = plans.all().keySet().stream()
+    private List<String> unfinishedTopics() {
+        return plans.all().keySet().stream()
                 .filter(name -> context.isUnderWay(name) && !running.containsKey(name))
                 .toList();
+    }
+
+    /** Publishes their number, and mirrors those again whose undo was abandoned after its command had ended. The source is unchanged then. */
+    private void watchUnfinished() {
+        List<String> topics = unfinishedTopics();
+        mirror.meters().kept().publishUnfinishedUndos(topics.size());
+        for (String name : topics) {
+            UndoPlan plan = plans.get(name).orElseThrow();
+            if (plan.stage() == Stage.ABANDONED
+                    && context.position(name).equals(Optional.of(Position.STOPPED))
+                    && restored.add(plan.pin())) {
+                TopicRequest selection = new TopicRequest(List.of(CommandText.onlyMatching(name)), List.of(), Set.of());
+                mirror.whenDone(
+                        context.submit()
+                                .apply(new OperationRequest(
+                                        "undo-restore-" + MirrorOperation.newId(),
+                                        MirrorOperation.Kind.RESTORE,
+                                        selection,
+                                        0)),
+                        submitted -> {},
+                        failure -> restored.remove(plan.pin()));
+            }
+        }
+    }
+
+    /** Names the topics whose undo needs its command again. */
+    public List<Notice> notes() {
+        List<String> topics = unfinishedTopics();
         return topics.isEmpty() ? List.of() : List.of(unfinished(null).with(Notice.SUBJECTS, Texts.some(topics)));
     }
 
@@ -251,6 +285,7 @@ public final class Undos {
                 plans.load().thenCompose(loaded -> mirror.flow().each(ended(), 1, this::remove)),
                 removed -> {
                     sweep = null;
+                    watchUnfinished();
                     Stages.forward(sweepAgain && !ended().isEmpty() ? sweep() : completedFuture(null), done);
                 },
                 failure -> {
@@ -271,6 +306,7 @@ public final class Undos {
         boolean undone = context.position(name).equals(Optional.of(Position.HANDED_OVER));
         Flow flow = mirror.flow();
         attempts.keySet().removeIf(id -> id.topic().equals(name));
+        restored.remove(plan.pin());
         return (undone ? settle(plan) : completedFuture(List.<LogRewrite.SavedFile>of()))
                 .thenCompose(files -> flow.each(files, 1, file -> mirror.saved()
                         .remove(file.node(), file.path())

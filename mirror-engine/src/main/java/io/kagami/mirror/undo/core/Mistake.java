@@ -4,7 +4,7 @@ package io.kagami.mirror.undo.core;
 public enum Mistake {
     DELETED("was deleted"),
     RECREATED("was recreated"),
-    CONFIG("has had a config that removes records"),
+    CONFIG("had its retention or cleanup policy changed"),
     DELETE_RECORDS("has lost records");
 
     private final String phrase;
