@@ -45,15 +45,17 @@ class UndoCommandTest {
     }
 
     @Test
-    void theApplicationsAreToldToStopOnlyOnceTheUndoHasPassedItsChecks() {
-        Notice checking = StatusCode.UNDO_STEP.of(1, 5, "waiting").with("detail", null);
+    void aRefusedUndoDoesNotTellTheOperatorToStopTheApplications() {
         respond(Errors.INVALID_REQUEST, StatusCode.UNDO_NOT_BEGUN.of("no"));
-        showBeforeResponse(checking);
+        showBeforeResponse(StatusCode.UNDO_STEP.of(1, 5, "waiting").with("detail", null));
         assertThat(undo("--yes")).isOne();
         assertThat(shell.out() + shell.err()).doesNotContain("mirrors pause");
+    }
 
+    @Test
+    void anUndoThatWaitsShowsTheCommandThatCancelsIt() {
         respond(Errors.NONE, StatusCode.UNDONE.of());
-        showBeforeResponse(checking.with("detail", "a group has members"));
+        showBeforeResponse(StatusCode.UNDO_STEP.of(1, 5, "waiting").with("detail", "a group has members"));
         assertThat(undo("--yes")).isZero();
         assertThat(shell.err()).containsOnlyOnce("kagami mirrors pause prod --topics orders");
     }

@@ -83,7 +83,7 @@ public final class KeptAction extends MirrorAction {
         String ofMirror = list.mirror().isEmpty() ? "" : " " + CommandText.quoted("--mirror=" + list.mirror());
         return List.of(
                 "To find the nodes and files with the records that an undo has removed:",
-                INDENT + suggest("ledger" + ofMirror + topicsOption(topics) + " --verbose"),
+                INDENT + suggest("ledger --verbose " + (ofMirror + topicsOption(topics)).strip()),
                 "To read a file, run 'kagami salvage read FILE' on its node.");
     }
 

@@ -54,7 +54,9 @@ class KeptDuringUndoTest {
             world.mirror.run(3_000);
             world.write(0, 2);
             world.settle();
-            ok(world.undo(timeMs));
+            long end = world.mirror.log(TOPIC, 0).end();
+            // The wait audits more often, so the auditor sees that the short stop is what truncates the log.
+            ok(world.undoDespite(timeMs, () -> world.mirror.log(TOPIC, 0).end() < end, () -> {}));
 
             String[] suggested = operator.cli("mirrors", "kept", "m")
                     .out()
