@@ -83,7 +83,7 @@ public final class KeptAction extends MirrorAction {
         String ofMirror = list.mirror().isEmpty() ? "" : " " + CommandText.quoted("--mirror=" + list.mirror());
         return List.of(
                 "To find the nodes and files with the records that an undo has removed:",
-                INDENT + suggest("ledger --verbose " + (ofMirror + topicsOption(topics)).strip()),
+                INDENT + suggest("ledger --verbose --topics=" + patterns(topics) + ofMirror),
                 "To read a file, run 'kagami salvage read FILE' on its node.");
     }
 
@@ -119,11 +119,14 @@ public final class KeptAction extends MirrorAction {
     }
 
     private String command(KeptList list, String subcommand, List<String> topics) {
-        return INDENT + suggest(subcommand, list.positionals(), topicsOption(topics));
+        return INDENT
+                + suggest(
+                        subcommand,
+                        list.positionals(),
+                        (topics.get(0).startsWith("-") ? " --topics=" : " --topics ") + patterns(topics));
     }
 
-    private static String topicsOption(List<String> topics) {
-        String patterns = topics.stream().map(CommandText::onlyMatching).collect(Collectors.joining(","));
-        return (patterns.startsWith("-") ? " --topics=" : " --topics ") + CommandText.quoted(patterns);
+    private static String patterns(List<String> topics) {
+        return CommandText.quoted(topics.stream().map(CommandText::onlyMatching).collect(Collectors.joining(",")));
     }
 }
