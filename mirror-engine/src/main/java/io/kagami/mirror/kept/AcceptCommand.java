@@ -173,9 +173,9 @@ final class AcceptCommand {
         });
         if (!absent.stream().allMatch(found.inventory()::covers)) {
             throw new Halt(
-                    found.gaps().isEmpty()
-                            ? StatusCode.KEPT_INCOMPLETE.of("the source does not respond")
-                            : found.gaps().get(0));
+                    found.gaps(topic -> absent.stream().map(Item::topicOf).anyMatch(topic::equals)).stream()
+                            .findFirst()
+                            .orElse(StatusCode.KEPT_INCOMPLETE.of("the source does not respond")));
         }
         // The items in a topic's log overlap, so the removal of one could take the records of another.
         if (!ids.stream().allMatch(Item::isFile)

@@ -199,7 +199,7 @@ public final class KeptRecords {
                     .thenApply(items -> {
                         items.forEach(item -> counted.put(item.id(), item.amount()));
                         return new ListKeptRecordsResponse(
-                                (short) 0, null, expiry.rows(found.inventory(), items), found.gaps());
+                                (short) 0, null, expiry.rows(found.inventory(), items), found.gaps(selector::matches));
                     });
         });
     }
@@ -221,7 +221,7 @@ public final class KeptRecords {
                 expiry.rows(latest.inventory(), items).stream()
                         .map(KeptItem::withoutIds)
                         .toList(),
-                latest.gaps());
+                latest.gaps(topic -> true));
     }
 
     private void recount(Survey.Result found) {

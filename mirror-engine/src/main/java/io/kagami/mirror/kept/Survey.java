@@ -42,13 +42,28 @@ record Survey(
     private static final long SOURCE_TIMEOUT_MS = 5_000;
     private static final long FILES_TIMEOUT_MS = 15_000;
 
-    /** @param gaps why the inventory may be incomplete */
+    /**
+     * @param fileGaps why salvage files may be missing
+     * @param unreported the topics whose leaders have not reported all partitions
+     */
     record Result(
             Inventory inventory,
             Map<String, SavedFiles.File> files,
             StatusSnapshot statuses,
-            List<Notice> gaps,
-            SavedFiles.Entries entries) {}
+            List<Notice> fileGaps,
+            List<String> unreported,
+            SavedFiles.Entries entries) {
+        /** Why the items of the selected topics may be incomplete. */
+        List<Notice> gaps(Predicate<String> selected) {
+            List<Notice> gaps = new ArrayList<>(fileGaps);
+            List<String> topics = unreported.stream().filter(selected).toList();
+            if (!topics.isEmpty()) {
+                gaps.add(StatusCode.KEPT_INCOMPLETE.of(
+                        "the leaders of these topics have not reported all partitions: " + Texts.some(topics)));
+            }
+            return gaps;
+        }
+    }
 
     /** @param byTopic omits the topics about which the source has not responded */
     private record SourceView(boolean responds, Map<String, OnSource> byTopic) {
@@ -144,11 +159,7 @@ record Survey(
                     true, true, reported ? null : "a partition's leader has not responded; check the nodes")));
         }
         listing.byId().values().forEach(file -> items.add(file.item()));
-        List<Notice> gaps = new ArrayList<>(listing.gaps());
-        if (!unreported.isEmpty()) {
-            gaps.add(StatusCode.KEPT_INCOMPLETE.of(
-                    "the leaders of these topics have not reported all partitions: " + Texts.some(unreported)));
-        }
+
         long logBytes = mirrored.stream()
                 .flatMap(topic -> statuses.of(topic.name()).stream())
                 .flatMap(part -> part.log().stream())
@@ -161,7 +172,7 @@ record Survey(
                 view.responds(),
                 mirrored.size(),
                 logBytes);
-        return new Result(inventory, listing.byId(), statuses, gaps, listing.entries());
+        return new Result(inventory, listing.byId(), statuses, listing.gaps(), unreported, listing.entries());
     }
 
     /** An item expires only while its topic is plainly mirrored, or gone. */

@@ -387,7 +387,7 @@ final class PartitionAudit {
                     .toList();
             if (!gone.isEmpty()) {
                 visible.tailMap(gone.get(0).base()).clear();
-                if (topic.role().isStopping() && topic.role().lastStop().isUndo()) {
+                if (topic.role().lastStop().isUndo()) {
                     rewritten.addAll(gone);
                 } else if (!lostPower && !handedOver && topic.mirror() != null) {
                     checkTruncation(
