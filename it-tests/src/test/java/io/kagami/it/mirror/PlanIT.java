@@ -52,6 +52,7 @@ class PlanIT {
             Fill.create(kagami.bootstrap(), "clash", 1, Map.of());
             Path config = source.scramClient("SASL_SSL", "mirror")
                     .with("groups.include", "")
+                    .with("kept.retention.ms", "604800000")
                     .write(source.dir());
             String plan = "--plan --mirror prod --mirror-config " + config + " --topics ";
 
