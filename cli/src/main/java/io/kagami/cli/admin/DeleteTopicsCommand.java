@@ -19,6 +19,7 @@ import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.Topic;
 import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.client.admin.TopicCalls;
+import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.SuggestedCommand;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -170,7 +171,9 @@ final class DeleteTopicsCommand extends AdminCommand {
 
     private String accept(String mirror, String topic) {
         return connection.suggest(new SuggestedCommand(
-                List.of("kagami", "mirrors", "accept"), List.of(mirror), List.of("--topics=" + topic)));
+                List.of("kagami", "mirrors", "accept"),
+                List.of(mirror),
+                List.of("--topics=" + CommandText.onlyMatching(topic))));
     }
 
     /** A topic is absent if one of its partitions does not report its offsets. */

@@ -3,6 +3,7 @@ package io.kagami.sim.mirror;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.protocol.status.CommandText;
 import io.kagami.sim.mirror.Operator.CliResult;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -49,6 +50,20 @@ class DeleteTopicsTest {
             assertThat(delete(world, "--topic own,t0 --yes").exitCode()).isZero();
             assertThat(world.auditor.image().topics()).doesNotContainKeys("own", "t0");
             assertThat(delete(world, "--topic own").exitCode()).isOne();
+        });
+    }
+
+    @Test
+    void theSuggestedAcceptSelectsNoOtherTopic() {
+        MirrorWorld.simulate(1, world -> {
+            world.configs.put("topics.include", ".*");
+            world.source.create("all", 1);
+            world.startMirror();
+            world.awaitEqual();
+
+            assertThat(delete(world, "--topic all --dry-run").err())
+                    .contains("--topics=" + CommandText.quoted(CommandText.onlyMatching("all")))
+                    .doesNotContain("--topics=all");
         });
     }
 }
