@@ -236,6 +236,14 @@ public sealed class MirrorContext permits LeaderContext {
                 .isPresent();
     }
 
+    /** Whether an undo has stopped the topic, and it is not mirrored again yet. */
+    public boolean isStoppedByUndo(String topic) {
+        return cluster()
+                .topic(topic)
+                .filter(local -> local.role().lastStop().isUndo())
+                .isPresent();
+    }
+
     /** The offsets that the topic's start position has left out. */
     public LeftOut leftOut(MirrorPartition id) {
         return StartOffsets.of(cluster().configs().overrides(id.topic())).leftOut(id.partition());

@@ -156,7 +156,7 @@ public final class ReadinessCheck {
         return mirror.isFrozen()
                 ? List.of()
                 : selection.leftStopped(mirror, source).stream()
-                        .filter(topic -> !isInUndo(topic.name()))
+                        .filter(topic -> !mirror.isStoppedByUndo(topic.name()))
                         .toList();
     }
 
@@ -295,22 +295,15 @@ public final class ReadinessCheck {
         active = remaining;
     }
 
-    private boolean isInUndo(String topic) {
-        return mirror.cluster()
-                .topic(topic)
-                .filter(found -> found.role().lastStop().isUndo())
-                .isPresent();
-    }
-
     /** An undo may have emptied the log, or the source's topic. */
     private void checkPushesAndUndos() {
         mirror.cluster().topicsOf(mirror.name()).stream()
                 .map(LocalTopic::name)
-                .filter(name -> isInUndo(name) && selected.matches(name))
+                .filter(name -> mirror.isStoppedByUndo(name) && selected.matches(name))
                 .forEach(name -> findings.add(
                         FindingKind.NOT_MIRRORED.of(Severity.ERROR, name, StatusCode.UNDO_UNFINISHED.of())));
         List<PushedTopic> pushed = selection.pushed().stream()
-                .filter(topic -> !isInUndo(topic.name()))
+                .filter(topic -> !mirror.isStoppedByUndo(topic.name()))
                 .toList();
         Pushes.failure(pushed).ifPresent(cause -> add(Severity.ERROR, FindingKind.PUSH, cause));
         if (!pushed.isEmpty()) {

@@ -21,12 +21,7 @@ public interface SavedRanges {
             int partition,
             long fromOffset,
             long toOffset,
-            long bytes) {
-        /** False for the bytes that recovery has truncated and that are not valid batches. They cannot be read. */
-        public boolean hasBatches() {
-            return !path.endsWith(".torn");
-        }
-    }
+            long bytes) {}
 
     /** @param silentNodes the brokers whose files are missing from the list, because they have not responded */
     record Inventory(List<Located> ranges, List<Integer> silentNodes) {}

@@ -1,6 +1,7 @@
 package io.kagami.cli.mirrors.kept;
 
 import io.kagami.cli.option.TopicOptions;
+import io.kagami.cli.view.Json;
 import io.kagami.cli.view.NoticeJson;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
@@ -111,11 +112,11 @@ record KeptList(String mirror, boolean allTopics, List<KeptItem> items, List<Not
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("topic", item.topic());
         map.put("cause", item.cause().name());
-        map.put("records", item.records() < 0 ? null : item.records());
+        map.put("records", Json.known(item.records()));
         map.put("exact", item.exact());
-        map.put("bytes", item.bytes() < 0 ? null : item.bytes());
+        map.put("bytes", Json.known(item.bytes()));
         map.put("expiry", item.expiry().name());
-        map.put("expiresAtMs", item.expiresAtMs() < 0 ? null : item.expiresAtMs());
+        map.put("expiresAtMs", Json.known(item.expiresAtMs()));
         map.put("undoable", item.undoable());
         map.put("detail", item.detail());
         map.put("obstacle", item.obstacle());

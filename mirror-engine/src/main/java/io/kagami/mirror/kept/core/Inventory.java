@@ -19,7 +19,6 @@ public record Inventory(
         boolean sourceResponds,
         int topics,
         long logBytes) {
-    public static final Inventory EMPTY = new Inventory(List.of(), Set.of(), false, false, 0, 0);
 
     /** Whether the survey would have found an item with this ID. */
     public boolean covers(String id) {

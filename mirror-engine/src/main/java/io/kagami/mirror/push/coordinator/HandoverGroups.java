@@ -330,7 +330,7 @@ final class HandoverGroups {
         if (found >= 0 && found != own) {
             // A frozen cluster and an undo return an earlier state, which includes the offsets that were only synced.
             if (!mirror.isFrozen()
-                    && !isUndo(topic)
+                    && !mirror.isStoppedByUndo(topic.name())
                     && (changed || seen.replacement() < 0)
                     && (isAsSynced(key.group(), topic, key.partition(), own)
                             || (beforeStop && isUnconsumed(topic, key.partition(), found, own)))) {
@@ -350,13 +350,6 @@ final class HandoverGroups {
             outcome.rewound().add(key.group());
         }
         return found != own;
-    }
-
-    private boolean isUndo(PushedTopic topic) {
-        return mirror.cluster()
-                .topic(topic.name())
-                .filter(local -> local.role().lastStop().isUndo())
-                .isPresent();
     }
 
     /** The plan cannot read a group without an ACL for it, so an unknown offset counts as a change only if it is among the pushed records. */
