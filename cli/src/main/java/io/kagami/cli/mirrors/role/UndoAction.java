@@ -35,7 +35,7 @@ import picocli.CommandLine.ParameterException;
         description = {
             "Reverse a mistake on the source.",
             "Returns a deleted or recreated topic, or the records that a wrong config or DeleteRecords has removed, with the same offsets."
-                    + " It waits until the topics' applications have stopped. To continue an unfinished undo, repeat it without --to."
+                    + " It waits until the topics' applications have stopped. To resume, repeat it without --to."
         },
         footer = {
             "  kagami mirrors undo prod --topics orders",
