@@ -72,7 +72,7 @@
 
     <!-- Error Prone and Spotless check the files that have changed since this commit, which has passed them.
          If it is empty or unknown to git, they check all. -->
-    <lint.since>bba6429f0</lint.since>
+    <lint.since>b77cd3089</lint.since>
     <lint.phase>initialize</lint.phase>
 
     <!-- Checks for libraries that Kagami does not use, such as Android, AutoValue, Guava, Guice, Joda, JUnit 4, Mockito, Protobuf and Truth.

@@ -2,13 +2,13 @@ package io.kagami.mirror.peer;
 
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.push.core.PushCost;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.PushCost;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

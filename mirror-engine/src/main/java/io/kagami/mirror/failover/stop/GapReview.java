@@ -1,8 +1,8 @@
 package io.kagami.mirror.failover.stop;
 
 import io.kagami.mirror.failover.core.OffsetGap;
-import io.kagami.mirror.push.core.PushCost;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.PushCost;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.LongSummaryStatistics;

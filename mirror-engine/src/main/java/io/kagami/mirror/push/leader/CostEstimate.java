@@ -1,8 +1,8 @@
 package io.kagami.mirror.push.leader;
 
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
-import io.kagami.mirror.push.core.PushCost;
 import io.kagami.mirror.push.core.PushProgress;
+import io.kagami.protocol.status.PushCost;
 import java.util.LongSummaryStatistics;
 
 /** Counts the holes that a push must fill. It reads a small log whole, and evenly spaced samples of a large one. It blocks on the disk and the bucket. */

@@ -1,7 +1,5 @@
-package io.kagami.mirror.push.core;
+package io.kagami.protocol.status;
 
-import io.kagami.protocol.status.Notice;
-import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
