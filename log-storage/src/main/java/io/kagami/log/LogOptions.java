@@ -38,6 +38,8 @@ public record LogOptions(
      */
     public record Retention(boolean enabled, long ms, long bytes, long fileDeleteDelayMs) {
         public static final Retention NONE = new Retention(false, -1, -1, 0);
+
+        private static final Retention OF_BUFFER = new Retention(false, -1, -1, RemovedSegments.PROMPTLY);
     }
 
     /**
@@ -180,6 +182,17 @@ public record LogOptions(
 
     public LogOptions with(Tiering changed) {
         return with(producerExpiryMs, retention, compaction, flush, changed);
+    }
+
+    /** For records that are soon read and dropped: only a raised log start offset removes them, and it frees their space at once. */
+    public LogOptions asBuffer() {
+        return new LogOptions(
+                        DEFAULT.segmentBytes, DEFAULT.segmentMs, DEFAULT.indexIntervalBytes, DEFAULT.indexBytesMax)
+                .with(producerExpiryMs, Retention.OF_BUFFER, Compaction.NONE, Flush.BY_SYSTEM, Tiering.NONE);
+    }
+
+    public boolean isBuffer() {
+        return retention.equals(Retention.OF_BUFFER);
     }
 
     public LogOptions withProducerExpiryMs(long ms) {

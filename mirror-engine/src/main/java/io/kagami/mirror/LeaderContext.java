@@ -9,9 +9,22 @@ import io.kagami.mirror.ports.MirrorJournal;
 
 /** Adds the logs and the partition states, which only the code of partition leaders may use. */
 public final class LeaderContext extends MirrorContext {
+    private final RelayBuffer buffer;
+
+    /** @param buffer shared by all mirrors of this broker */
     public LeaderContext(
-            String name, Settings settings, MirrorExecutor executor, BrokerPorts ports, MirrorMeters meters) {
+            String name,
+            Settings settings,
+            MirrorExecutor executor,
+            BrokerPorts ports,
+            MirrorMeters meters,
+            RelayBuffer buffer) {
         super(name, settings, executor, ports, meters);
+        this.buffer = buffer;
+    }
+
+    public RelayBuffer buffer() {
+        return buffer;
     }
 
     public LocalPartitions local() {

@@ -164,6 +164,24 @@ public sealed class MirrorContext permits LeaderContext {
         return settings.frozenAt().isPresent();
     }
 
+    /** Whether this node only relays topics, and drops their records once the target has them. */
+    public boolean isBuffer() {
+        return options().bufferBytes() > 0;
+    }
+
+    /** The lowest offset that a group may need outside this cluster, whose log start offset must then not raise it. */
+    public long relayedFrom(String topic, int partition) {
+        if (isBuffer()) {
+            return 0;
+        }
+        return cluster()
+                .topic(topic)
+                .filter(local -> local.role().isRelayed())
+                .flatMap(local -> pushes().find(topic))
+                .map(found -> found.push().partitions().get(partition).origin().fillOffset())
+                .orElse(Long.MAX_VALUE);
+    }
+
     /** Empty unless the cluster is frozen. */
     public Optional<Notice> frozen() {
         return settings.frozenAt().map(StatusCode.CLUSTER_FROZEN::of);

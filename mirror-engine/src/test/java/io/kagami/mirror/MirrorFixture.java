@@ -149,7 +149,8 @@ public final class MirrorFixture {
                 new Settings(MirrorConfig.parse(configs), EngineOptions.DEFAULT),
                 loop,
                 ports,
-                new MirrorMeters(new SimpleMeterRegistry(), "m", loop));
+                new MirrorMeters(new SimpleMeterRegistry(), "m", loop),
+                new RelayBuffer());
         source = new SourceCluster(mirror, client, "source", other -> {});
         leaders = new PartitionLeaders(mirror, port(MirrorPeers.class, "on", any -> port(LeaderCalls.class, leader)));
         addTopic("t", 1);

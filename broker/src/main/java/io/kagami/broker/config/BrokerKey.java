@@ -798,6 +798,12 @@ public enum BrokerKey {
             longs(1 << 20),
             Update.READ_ONLY,
             "Maximum bytes fetched but not yet appended, across all mirrors."),
+    MIRROR_BUFFER_BYTES(
+            "mirror.buffer.bytes",
+            "0",
+            longs(0),
+            Update.READ_ONLY,
+            "Set by `kagami move`. Unless it is 0, the node only relays topics: it drops the records that the target has, and keeps about this many bytes."),
     MIRROR_SOURCE_HOSTS(
             "mirror.source.allowed.hosts",
             "",

@@ -27,6 +27,7 @@ import io.kagami.log.core.Removal.Reason;
 import io.kagami.mirror.ports.LocalPartitions.AppendOutcome;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LocalPartitions.Reset;
+import io.kagami.mirror.ports.LocalPushes;
 import io.kagami.protocol.ledger.Receipt.AbortedTransaction;
 import io.kagami.protocol.platform.Platform;
 import java.nio.ByteBuffer;
@@ -357,6 +358,21 @@ final class LocalPartition implements Replica {
     @Override
     public void sourceEnd(long end) {
         mirrorWrites.sourceEnd(end);
+    }
+
+    @Override
+    public void sourceStart(long offset) {
+        mirrorWrites.sourceStart(offset);
+    }
+
+    @Override
+    public LocalPushes.SourceRange sourceRange() {
+        return new LocalPushes.SourceRange(mirrorWrites.sourceStart(), mirrorWrites.sourceEnd());
+    }
+
+    @Override
+    public long pushableOffset() {
+        return remover.pushableOffset();
     }
 
     @Override

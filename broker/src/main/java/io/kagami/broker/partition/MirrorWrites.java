@@ -28,6 +28,7 @@ final class MirrorWrites {
 
     private volatile long commonEndOffset;
     private volatile long sourceEnd = -1;
+    private volatile long sourceStart = -1;
     /** A stop has begun: the mirror can no longer append, and clients cannot append yet. */
     private boolean closed;
 
@@ -53,6 +54,16 @@ final class MirrorWrites {
     /** Any thread. */
     void sourceEnd(long endOffset) {
         sourceEnd = endOffset;
+    }
+
+    /** The source's log start offset, or -1 if it is unknown. It outlasts a stop, after which a relay still needs it. Any thread. */
+    long sourceStart() {
+        return sourceStart;
+    }
+
+    /** Any thread. */
+    void sourceStart(long offset) {
+        sourceStart = offset;
     }
 
     /** Whether the metadata has a stop that has not made the partition writable yet. */

@@ -10,6 +10,7 @@ import io.kagami.log.core.Removal;
 import io.kagami.mirror.ports.LocalPartitions.AppendOutcome;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LocalPartitions.Reset;
+import io.kagami.mirror.ports.LocalPushes;
 import io.kagami.protocol.ledger.Receipt.AbortedTransaction;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -97,6 +98,15 @@ public interface Partition {
 
     /** Of a mirrored partition: how far its source reaches, exclusive. Any thread. */
     void sourceEnd(long end);
+
+    /** Of a mirrored partition: its source's log start offset. Any thread. */
+    void sourceStart(long offset);
+
+    /** The offsets that the mirror has last reported to this leader. Any thread. */
+    LocalPushes.SourceRange sourceRange();
+
+    /** The offset below which no alignment or failover is expected to truncate the log. Any thread. */
+    long pushableOffset();
 
     /**
      * Whether an offset above the log end will come, so that who reads there waits: a crash takes the newest mirrored records, and they are

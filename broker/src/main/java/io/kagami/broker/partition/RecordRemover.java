@@ -17,6 +17,7 @@ import io.kagami.log.clean.Cleaned;
 import io.kagami.log.clean.CleaningFailed;
 import io.kagami.log.clean.Compactor;
 import io.kagami.log.clean.Pace;
+import io.kagami.log.clean.core.SegmentFacts;
 import io.kagami.log.core.Hold;
 import io.kagami.log.core.Removal;
 import io.kagami.log.core.Removal.Extent;
@@ -66,6 +67,11 @@ public final class RecordRemover {
             bound = Math.min(bound, holds.offsetOf(hold, partition));
         }
         return bound;
+    }
+
+    /** See {@link Partition#pushableOffset}. */
+    long pushableOffset() {
+        return holds.pushableOffset(partition);
     }
 
     /** Any thread. */
@@ -189,6 +195,11 @@ public final class RecordRemover {
                 keepDigest(offset);
             }
             partition.log().deleteBelow(offset);
+        }
+        if (reason == Reason.RELAYED) {
+            // Only whole segments free space, so the next removal needs another one.
+            List<SegmentFacts> segments = partition.view().facts();
+            partition.log().rollIfActive(segments.get(segments.size() - 1).baseOffset());
         }
         report(Level.DEBUG, reason, extent);
     }

@@ -53,6 +53,7 @@ final class RemovalHolds {
                 heldAfterStop(partition).any() ? partition.view().startOffset() : NONE;
             case FROZEN -> Freeze.isFrozen(image.get()) ? partition.view().startOffset() : NONE;
             case PUSH -> pushedEnd(partition);
+            case RELAY -> isRelayed(partition) && !partition.needsSpace() ? pushedEnd(partition) : NONE;
             case BACKUP_RECORDS -> partition.backup().heldRecords();
             case BEYOND_BACKUP -> partition.backup().heldCompaction();
             case BACKUP_TOMBSTONES ->
@@ -106,6 +107,21 @@ final class RemovalHolds {
 
     CutHold cut(Partition partition) {
         return cleaning.hold(image.get(), partition.topicId(), partition.partition());
+    }
+
+    /** A mirrored log that is not following its source may be about to be truncated, and Kafka cannot take records back. */
+    long pushableOffset(LocalPartition partition) {
+        if (!partition.isReadOnly()) {
+            return NONE;
+        }
+        return followsSource(partition) ? cut(partition).compactionOffset() : 0;
+    }
+
+    private boolean isRelayed(Partition partition) {
+        return image.get()
+                .topic(partition.topicId())
+                .filter(topic -> topic.role().isRelayed())
+                .isPresent();
     }
 
     private long pushedEnd(Partition partition) {

@@ -127,8 +127,8 @@ final class SpaceGate {
     Optional<Appended> appendMirrored(
             Replica replica, PartitionLog log, ByteBuffer batches, int bytes, long sourceEnd) {
         ByteBuffer claimed = batches.slice(batches.position(), bytes);
-        boolean uncached =
-                bytes >= BACKLOG_BYTES_MIN || (bytes >= UNCACHED_BYTES_MIN && isFarBehind(claimed, sourceEnd));
+        boolean uncached = !log.options().isBuffer()
+                && (bytes >= BACKLOG_BYTES_MIN || (bytes >= UNCACHED_BYTES_MIN && isFarBehind(claimed, sourceEnd)));
         int epoch = replica.leaderEpoch();
         CompletableFuture<Void> replicated = new CompletableFuture<>();
         Optional<Appended> appended = Optional.empty();

@@ -111,7 +111,8 @@ public final class BrokerOptions {
                         addresses.listeners().values().stream()
                                 .map(InetSocketAddress::getPort)
                                 .toList()),
-                !live.isSet("mirror.num.replica.fetchers"));
+                !live.isSet("mirror.num.replica.fetchers"),
+                live.number(BrokerKey.MIRROR_BUFFER_BYTES));
     }
 
     GroupOptions groupOptions() {
@@ -159,6 +160,9 @@ public final class BrokerOptions {
         BrokerConfig now = live.now();
         LogOptions options = TopicConfigs.logOptions(overrides, OwnTopics.defaults(topic, now.topicDefaults()))
                 .withProducerExpiryMs(live.isFrozen() ? Long.MAX_VALUE : now.producerExpiryMs());
+        if (live.number(BrokerKey.MIRROR_BUFFER_BYTES) > 0 && !OwnTopics.contains(topic)) {
+            return options.asBuffer();
+        }
         return config.cleaning().enabled() ? options : options.with(neverDue(options.compaction()));
     }
 

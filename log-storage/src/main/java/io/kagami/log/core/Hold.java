@@ -24,6 +24,8 @@ public enum Hold {
     FROZEN,
     /** The target of a push has not confirmed these records, and could miss a tombstone. */
     PUSH,
+    /** The target of a relay has not confirmed these records. It yields when a disk is full. */
+    RELAY,
     /** A round of the backup is uploading these records. */
     BACKUP_RECORDS,
     /** The point that a round of the backup is storing may lack these records, so they must not replace older ones. */

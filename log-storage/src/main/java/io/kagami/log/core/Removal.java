@@ -33,6 +33,7 @@ public record Removal(Reason reason, Shape shape, long offset, long announcedEnd
                 Hold.CONFIGS,
                 Hold.FROZEN,
                 Hold.CUT_RECORDS,
+                Hold.RELAY,
                 Hold.BACKUP_RECORDS,
                 Hold.LAST_COPY_CLEANUP),
         COMPACTION(
@@ -53,7 +54,9 @@ public record Removal(Reason reason, Shape shape, long offset, long announcedEnd
         DAMAGE(Scope.PARTITION),
         DELETE_RECORDS(Scope.PARTITION, Hold.UNCOMMITTED, Hold.LAST_COPY),
         /** A mirror follows its source's log start offset. */
-        SOURCE_DELETION(Scope.PARTITION, Hold.CUT_START, Hold.SOURCE_MISTAKE, Hold.BACKUP_RECORDS),
+        SOURCE_DELETION(Scope.PARTITION, Hold.CUT_START, Hold.SOURCE_MISTAKE, Hold.RELAY, Hold.BACKUP_RECORDS),
+        /** A buffer drops what the target of its relay has confirmed, and the comparison has passed. */
+        RELAYED(Scope.PARTITION, Hold.UNCOMMITTED, Hold.PUSH),
         /** The source's log starts where this log cannot continue. */
         SOURCE_START(Scope.PARTITION),
         /** The source has lost or replaced mirrored records. */

@@ -15,6 +15,7 @@ import io.kagami.protocol.client.AdvertisedHosts;
  * @param bytesPerSecond {@code mirror.replication.throttled.rate} across all mirrors, or {@link ByteRate#UNLIMITED}
  * @param sourceHosts {@code mirror.source.allowed.hosts}: the hosts that a source may advertise
  * @param extraConnections whether a catch-up may open more connections, because {@code mirror.num.replica.fetchers} is not set
+ * @param bufferBytes {@code mirror.buffer.bytes}
  */
 public record EngineOptions(
         long refreshIntervalMs,
@@ -24,7 +25,8 @@ public record EngineOptions(
         int frameBytesMax,
         long bytesPerSecond,
         AdvertisedHosts sourceHosts,
-        boolean extraConnections) {
+        boolean extraConnections,
+        long bufferBytes) {
     public static final EngineOptions DEFAULT = new EngineOptions(
             60_000,
             1,
@@ -33,7 +35,8 @@ public record EngineOptions(
             128 * 1024 * 1024,
             ByteRate.UNLIMITED,
             AdvertisedHosts.ANY,
-            true);
+            true,
+            0);
 
     public EngineOptions {
         require(bytesPerSecond >= 1, "mirror.replication.throttled.rate must be positive");
@@ -55,7 +58,8 @@ public record EngineOptions(
                 frameBytesMax,
                 live.bytesPerSecond,
                 sourceHosts,
-                live.extraConnections);
+                live.extraConnections,
+                bufferBytes);
     }
 
     private static void require(boolean condition, String text) {

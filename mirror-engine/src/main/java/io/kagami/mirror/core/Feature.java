@@ -65,7 +65,9 @@ public enum Feature {
     /** An undo, the appending of a tail, and the groups in a ledger entry. */
     UNDO(8),
     /** The list of kept records, an accept, the expiry, and the deletion of a mirrored topic. */
-    KEPT_RECORDS(8);
+    KEPT_RECORDS(8),
+    /** A topic can be pushed while it is mirrored. */
+    RELAY(8);
 
     private final int metadataVersion;
 

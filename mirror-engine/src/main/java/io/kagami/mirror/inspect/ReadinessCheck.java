@@ -306,6 +306,7 @@ public final class ReadinessCheck {
                 .filter(topic -> !mirror.isStoppedByUndo(topic.name()))
                 .toList();
         Pushes.failure(pushed).ifPresent(cause -> add(Severity.ERROR, FindingKind.PUSH, cause));
+        Pushes.laterTopics(mirror, pushed).ifPresent(cause -> add(Severity.WARNING, FindingKind.PUSH, cause));
         if (!pushed.isEmpty()) {
             add(
                     Severity.WARNING,

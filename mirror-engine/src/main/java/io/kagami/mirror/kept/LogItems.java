@@ -105,7 +105,11 @@ record LogItems(MirrorContext mirror, ConfigSync configs) {
                     case NOTHING, OTHER ->
                         topic.isForwarded()
                                 ? "the topic forwards writes; end that with the forward command and --off"
-                                : null;
+                                : topic.role().isPushed()
+                                        ? StatusCode.TOPIC_PUSHED
+                                                        .of(topic.role().pusher())
+                                                        .cause() + "; end that with the push command and --off"
+                                        : null;
                     case SAME ->
                         decreased
                                 ? null

@@ -182,6 +182,7 @@ record Survey(
                 .map(role -> role.isMirroredBy(mirror.name())
                         && role.isFetched()
                         && !role.isForwarded()
+                        && !role.isPushed()
                         && role.refill() == TopicRole.Refill.NONE)
                 .orElse(true);
         boolean mirrored = local.filter(topic -> topic.role().isMirroredBy(mirror.name())

@@ -114,6 +114,9 @@ public interface LocalPartitions {
     /** How far the source's log reaches, exclusive: who reads here between the log end and there waits for it. */
     void sourceEnd(MirrorPartition partition, long end);
 
+    /** The source's log start offset, which the target of a relay follows. */
+    void sourceStart(MirrorPartition partition, long offset);
+
     /** Largest epoch in the local epoch history not above {@code epoch}; its end offset. */
     Optional<EpochEnd> endOfEpoch(MirrorPartition partition, int epoch);
 

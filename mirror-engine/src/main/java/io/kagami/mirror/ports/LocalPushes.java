@@ -60,11 +60,41 @@ public interface LocalPushes {
         }
     }
 
-    /** The log of a partition that this node leads, at one moment. */
-    record LeaderLog(LogView view, long highWatermark, long lastStableOffset, int leaderEpoch) {
+    /** The offsets of a mirrored partition on its source. Each is -1 if this leader does not know it. */
+    record SourceRange(long startOffset, long endOffset) {
+        public static final SourceRange UNKNOWN = new SourceRange(-1, -1);
+    }
+
+    /**
+     * The log of a partition that this node leads, at one moment.
+     *
+     * @param pushableOffset a push sends only what is below, which any failover keeps; 0 while a mirrored log is not following its source
+     * @param source unknown unless a mirror other than the pusher has copied the topic
+     */
+    record LeaderLog(
+            LogView view,
+            long highWatermark,
+            long lastStableOffset,
+            int leaderEpoch,
+            long pushableOffset,
+            SourceRange source) {
+        public LeaderLog(LogView view, long highWatermark, long lastStableOffset, int leaderEpoch) {
+            this(view, highWatermark, lastStableOffset, leaderEpoch, lastStableOffset, SourceRange.UNKNOWN);
+        }
+
         /** Below this offset, compaction has removed every replaced record. */
         public long compactedOffset() {
             return Math.max(view.compactedTo(), view.removals().endOffset());
+        }
+
+        /** Below this offset, the source has deleted the records and this cluster has followed it. Negative if that is unknown. */
+        public long deletedOffset() {
+            return Math.min(source.startOffset(), view.startOffset());
+        }
+
+        /** The log as a push may read it. */
+        public LeaderLog pushable() {
+            return new LeaderLog(view, highWatermark, pushableOffset, leaderEpoch, pushableOffset, source);
         }
     }
 

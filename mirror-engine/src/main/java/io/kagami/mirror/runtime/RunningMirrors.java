@@ -3,6 +3,7 @@ package io.kagami.mirror.runtime;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.MirrorEngine;
 import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.RelayBuffer;
 import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.Settings;
@@ -74,6 +75,7 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
     private final MeterRegistry registry;
     private final EventLoopGroup group;
     private final FlightBudget budget;
+    private final RelayBuffer buffer = new RelayBuffer();
     private final MirrorCredentials credentials;
     private final int frameBytesMax;
     private final Map<String, Entry> mirrors = new ConcurrentHashMap<>();
@@ -238,7 +240,7 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
     LeaderContext context(String name, MirrorConfig config, MirrorLoop loop, MeterRegistry meters) {
         Settings settings = new Settings(config, options);
         ports.cluster().frozenAt().ifPresent(settings::setFrozenAt);
-        return new LeaderContext(name, settings, loop, ports, new MirrorMeters(meters, name, loop));
+        return new LeaderContext(name, settings, loop, ports, new MirrorMeters(meters, name, loop), buffer);
     }
 
     private void begin(MirrorSpec spec) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.RelayBuffer;
 import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.Settings;
@@ -85,7 +86,8 @@ class PartitionLeadersTest {
                 new Settings(MirrorConfig.parse(Map.of("bootstrap.servers", "a:1")), EngineOptions.DEFAULT),
                 loop,
                 new BrokerPorts(null, cluster, null, null, null, null, null, null, null, null, null, null),
-                null);
+                null,
+                new RelayBuffer());
         return new PartitionLeaders(mirror, port(MirrorPeers.class, "on", arguments -> {
             timeoutsMs.add((Long) arguments[3]);
             return node((Integer) arguments[0]);

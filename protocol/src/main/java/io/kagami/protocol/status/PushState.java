@@ -10,6 +10,8 @@ public enum PushState {
     PAUSED,
     /** Of a topic: it is read-only for a handover. */
     HANDING_OVER,
+    /** Only on a buffer: the topic belongs to the target, and is not mirrored back. */
+    HANDED_OVER,
     /** The push was turned off, and the target's configs are being restored. */
     ENDING,
     /** Of a partition: nothing is written until an operator acts. */

@@ -341,6 +341,12 @@ public enum Remedy {
             "recover NAME --topics TOPICS"),
     DESCRIBE_PUSHES("Run `kagami mirrors describe NAME` to list the pushed topics"),
     END_PUSH("Hand it over, or run `kagami mirrors push {mirror} --topics TOPICS --off` to end the push"),
+    DRAIN_RELAYED(
+            "Stop its applications, run `kagami mirrors drain {mirror} --topics TOPICS`, and then repeat the handover"),
+    RELAY_LATER_TOPICS("To relay them too, run `kagami mirrors push NAME --topics TOPICS`"),
+    DELETE_TRIAL_COMMITS(
+            "Stop those consumers on the target",
+            new Destructive("Then repeat the handover with --force", "replaces their offsets there with the source's")),
     HAND_OVER_AGAIN("Fix the cause, then repeat the handover, if necessary with a longer --timeout"),
     TAKE_BACK(
             "Run `kagami mirrors failover NAME --topics TOPICS --force`, which restores them here, and then push the topic again",

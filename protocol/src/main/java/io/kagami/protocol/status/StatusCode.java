@@ -1216,6 +1216,18 @@ public enum StatusCode {
 
     // Refusals of a push
     PUSH_OF_READ_ONLY(DIFFERS, "the topic is read-only on this cluster; drain it or fail it over first"),
+    PUSH_TO_SOURCE(
+            DIFFERS,
+            "the target is the cluster that mirror {mirror} copies the topic from; check the address of the target"),
+    HANDOVER_OF_RELAYED(DIFFERS, "mirror {mirror} still copies the topic from its source", Remedy.DRAIN_RELAYED),
+    LATER_TOPICS_NOT_RELAYED(
+            DIFFERS,
+            "topics that were started or resumed after the relay began are not pushed: {topics}",
+            Remedy.RELAY_LATER_TOPICS),
+    TRUNCATION_FAILS_RELAY(
+            DIFFERS,
+            "mirror {mirror} pushes the topic; if pushed records are truncated, that push fails until the target's topic is recreated"),
+    NOT_ON_BUFFER(DIFFERS, "this node only buffers records (mirror.buffer.bytes), so it cannot {action}"),
     TOPIC_PUSHED(DIFFERS, "the topic is pushed by mirror {mirror}", Remedy.END_PUSH),
     NOT_PUSHED(DIFFERS, "the topic is not pushed by this mirror", Remedy.DESCRIBE_PUSHES),
     PUSH_STARTING(
@@ -1323,6 +1335,10 @@ public enum StatusCode {
             SKIPS,
             "somebody else has changed the offsets of the groups {groups} on the target during the push, and those stay, so the groups may repeat or skip records;"
                     + " to move this cluster's instead, delete them there before the handover"),
+    HANDOVER_TRIAL_COMMITS(
+            SKIPS,
+            "the groups {groups} have committed offsets on the target during the relay",
+            Remedy.DELETE_TRIAL_COMMITS),
     HANDOVER_OFFSETS_UNCHECKED(
             DIFFERS,
             "the push has no record of the target's offsets of the groups {groups}, so this cluster's replace them even if somebody has changed them;"

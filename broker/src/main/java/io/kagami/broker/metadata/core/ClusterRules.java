@@ -153,7 +153,7 @@ public final class ClusterRules {
 
     /** The log of a single node may date from before releases were recorded, so it replays as if every stop had finished. Its handlers check the real role. */
     static TopicRole replayedRole(ClusterState state, TopicImage topic) {
-        return state.brokers().singleNode() && topic.stopping()
+        return state.brokers().singleNode() && topic.stopping() && !topic.role().isPushed()
                 ? new TopicRole.Writable(topic.role().lastStop(), null)
                 : topic.role();
     }

@@ -2,8 +2,11 @@ package io.kagami.broker.metadata.core;
 
 import io.kagami.broker.metadata.core.ClusterState.Change;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Forwarding;
+import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.RoleFlags;
+import io.kagami.mirror.core.role.RoleRules;
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
 import io.kagami.mirror.ports.LocalPushes.StageChange;
 import io.kagami.mirror.push.core.Push;
@@ -29,8 +32,7 @@ public sealed interface PushRecord extends ClusterRecord {
         @Override
         public Refusal check(ClusterState state) {
             boolean current = state.topic(topicId)
-                    .filter(topic -> !topic.mirrored()
-                            && !topic.stopping()
+                    .filter(topic -> accepts(state, topic, push.mirror())
                             && !topic.role().isHandingOver()
                             && !OwnTopics.contains(topic.name()))
                     .filter(topic -> topic.partitions() == push.partitions().size())
@@ -86,7 +88,7 @@ public sealed interface PushRecord extends ClusterRecord {
         @Override
         public Refusal check(ClusterState state) {
             boolean current = state.topic(topicId)
-                    .filter(topic -> !topic.mirrored()
+                    .filter(topic -> (!topic.mirrored() || accepts(state, topic, mirror))
                             && (!topic.role().isPushed() || topic.role().isPushedBy(mirror)))
                     .isPresent();
             return current ? ClusterRules.checkTerm(state, mirror, term) : stale();
@@ -194,7 +196,7 @@ public sealed interface PushRecord extends ClusterRecord {
             List<PushProgress> partitions = new ArrayList<>(topic.push().partitions());
             for (Report report : reports) {
                 int number = report.partition().partition();
-                if (report.pushId() != topic.push().id()) {
+                if (report.pushId() != topic.push().id() || number >= partitions.size()) {
                     continue;
                 }
                 PushProgress stored = partitions.get(number);
@@ -365,6 +367,14 @@ public sealed interface PushRecord extends ClusterRecord {
 
     /** A stop has restored the handed-over records below the offset. */
     record RestoredLog(PartitionId partition, int electedEpoch, long stopId, long endOffset) {}
+
+    /** Whether the topic is writable, or may be relayed by this mirror. */
+    private static boolean accepts(ClusterState state, TopicImage topic, String mirror) {
+        return !topic.role().isWrittenByMirror()
+                || topic.role().isPushedBy(mirror)
+                || (state.brokers().supports(Feature.RELAY)
+                        && RoleRules.decide(topic.role(), Command.PUSH, mirror).proceeds());
+    }
 
     private static Optional<Push> pushAt(ClusterState state, Uuid topicId, long index) {
         return state.topic(topicId).map(TopicImage::push).filter(push -> push.index() == index);

@@ -175,6 +175,7 @@ public sealed interface TopicRecord extends ClusterRecord {
             }
             if (!topic.role().isMirroredBy(mirror)
                     || topic.role().isForwarded()
+                    || topic.role().isPushed()
                     || topic.desiredIndex() != desiredIndex) {
                 return Refusal.of(
                         MirrorError.INVALID_CLUSTER_MIRROR_STATE,
@@ -234,7 +235,11 @@ public sealed interface TopicRecord extends ClusterRecord {
                     addedLeaderEpochs,
                     replicas,
                     byMirror && change.topic(id).mirror() != null));
-            change.put(change.topic(id).withPartitions(partitions));
+            TopicImage grown = change.topic(id).withPartitions(partitions);
+            change.put(
+                    grown.role().isPushed()
+                            ? grown.withPush(grown.push().grownTo(partitions.size(), change.index))
+                            : grown);
             change.assign(assignments -> assignments.settle(change.topic(id)));
         }
 
@@ -244,7 +249,7 @@ public sealed interface TopicRecord extends ClusterRecord {
                 return ClusterRules.unknownTopic(id);
             }
             Optional<Refusal> inUse = ClusterRules.checkDeleteOrGrow(topic, ClusterRules.replayedRole(state, topic));
-            if (inUse.isPresent() && (!byMirror || topic.role().isPushed())) {
+            if (inUse.isPresent() && (!byMirror || (topic.role().isPushed() && !topic.mirrored()))) {
                 return inUse.get();
             }
             if (firstPartition != topic.partitions()) {

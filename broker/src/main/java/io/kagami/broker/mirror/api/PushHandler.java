@@ -15,6 +15,7 @@ import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.RoleRules;
+import io.kagami.mirror.operation.TopicSelection;
 import io.kagami.mirror.peer.Coordinators;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -123,7 +124,7 @@ public final class PushHandler {
                                     ? List.of()
                                     : select(
                                             request,
-                                            candidates(image, request.mirror(), starts, access),
+                                            candidates(image, request, starts, access),
                                             starts ? "writable" : "pushed");
                             requireSameTopics(request, image, id);
                             names.forEach(name -> authorize(
@@ -185,12 +186,29 @@ public final class PushHandler {
     }
 
     /** The topics that a pattern can select. */
-    private static List<String> candidates(ClusterImage image, String mirror, boolean starts, Access access) {
-        return image.topics().values().stream()
+    private static List<String> candidates(
+            ClusterImage image, MirrorTopicsRequest request, boolean starts, Access access) {
+        String mirror = request.mirror();
+        List<TopicImage> all = image.topics().values().stream()
                 .filter(topic -> topic.role().isPushedBy(mirror) || (starts && isPushable(topic, mirror)))
-                .map(TopicImage::name)
-                .filter(name -> access.allows(AclOperation.DESCRIBE, AclResource.TOPIC, name))
+                .filter(topic -> access.allows(AclOperation.DESCRIBE, AclResource.TOPIC, topic.name()))
                 .toList();
+        boolean relays = selectsRelays(image, request, all);
+        return all.stream()
+                .filter(topic -> relays || !topic.mirrored())
+                .map(TopicImage::name)
+                .toList();
+    }
+
+    /** The pattern of a failback must not send the topics of other sources along, because Kafka cannot take them back. */
+    private static boolean selectsRelays(ClusterImage image, MirrorTopicsRequest request, List<TopicImage> candidates) {
+        if (candidates.stream()
+                .anyMatch(topic -> topic.role().isRelayed() && topic.role().isPushedBy(request.mirror()))) {
+            return true;
+        }
+        TopicSelector selector = TopicSelection.selector(request.topics(), request.exclude());
+        return image.topicsOf(request.mirror()).isEmpty()
+                && candidates.stream().allMatch(topic -> topic.mirrored() || !selector.matches(topic.name()));
     }
 
     /** A pattern also selects a topic that is still stopping, so that its refusal is reported. */

@@ -128,12 +128,28 @@ public final class ClusterPushes implements LocalPushes, AutoCloseable {
         return partitions
                 .get(partition.topicId(), partition.partition())
                 .filter(local ->
-                        local.mode() == Partition.Mode.WRITABLE && local.settled() && local.watermarksAreCurrent())
+                        local.mode() != Partition.Mode.OFFLINE && local.settled() && local.watermarksAreCurrent())
                 .map(local -> {
+                    // The limit is read first, because a stop lifts it after it has truncated the log.
+                    long limit = local.pushableOffset();
                     LogView view = local.view();
                     Watermarks watermarks = local.watermarks(view);
-                    return new LeaderLog(view, watermarks.high(), watermarks.lastStable(), local.leaderEpoch());
+                    return new LeaderLog(
+                            view,
+                            watermarks.high(),
+                            watermarks.lastStable(),
+                            local.leaderEpoch(),
+                            Math.min(limit, watermarks.lastStable()),
+                            isOfOtherMirror(partition) ? local.sourceRange() : SourceRange.UNKNOWN);
                 });
+    }
+
+    private boolean isOfOtherMirror(MirrorPartition partition) {
+        return cluster.image()
+                .topic(partition.topicId())
+                .map(TopicImage::mirror)
+                .filter(mirror -> !mirror.equals(partition.mirror()))
+                .isPresent();
     }
 
     @Override

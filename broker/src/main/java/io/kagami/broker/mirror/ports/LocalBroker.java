@@ -243,6 +243,11 @@ public final class LocalBroker implements LocalPartitions {
     }
 
     @Override
+    public void sourceStart(MirrorPartition partition, long offset) {
+        partitions.get(partition.topicId(), partition.partition()).ifPresent(local -> local.sourceStart(offset));
+    }
+
+    @Override
     public Optional<EpochEnd> endOfEpoch(MirrorPartition partition, int epoch) {
         return view(partition, (local, view) -> view.endOfEpoch(epoch).orElse(null))
                 .map(end -> new EpochEnd(end.epoch(), end.endOffset()));

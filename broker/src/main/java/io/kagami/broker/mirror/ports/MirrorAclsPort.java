@@ -42,7 +42,9 @@ public record MirrorAclsPort(SecurityWriter security, Optional<Authorizer> autho
                 .forEach(topic -> topics.put(
                         topic.name(),
                         new DestinationAcls.Topic(
-                                topic.role().isPushed() ? topic.role().pusher() : topic.mirror(),
+                                topic.role().isPushed() && !topic.role().isRelayed()
+                                        ? topic.role().pusher()
+                                        : topic.mirror(),
                                 topic.mirrored(),
                                 topic.role().isForwarded() || copiesBack(topic))));
         return new DestinationAcls(

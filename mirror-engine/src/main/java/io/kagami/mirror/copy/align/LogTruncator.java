@@ -130,7 +130,11 @@ final class LogTruncator {
         }
         Position at = local.get();
         int electedEpoch = mirror.leadership().electedEpoch(part.id());
-        CompletionStage<LedgerEntry> before = rewind(part, plan).thenCompose(groups -> save(part, plan, at));
+        CompletionStage<LedgerEntry> before = (plan.kind() == Kind.RETENTION_GAP
+                        ? CompletableFuture.completedFuture(null)
+                        : RelayRewind.before(mirror, part.id(), plan.validEnd(at)))
+                .thenCompose(told -> rewind(part, plan))
+                .thenCompose(groups -> save(part, plan, at));
         mirror.onLoop(
                 before,
                 entry -> {

@@ -73,7 +73,8 @@ final class Backlog {
 
     Optional<Range> next(int bytesMax, LogDensity guess) {
         LogDensity density = part.density().measured() ? part.density() : guess.asGuess();
-        return plan.next(position.offset(), part.sourceEnd(), bytesMax, density, isSequential());
+        return plan.next(position.offset(), part.sourceEnd(), bytesMax, density, isSequential())
+                .filter(range -> range.unblocks() || !part.awaitsBuffer());
     }
 
     Requested request(Range range) {

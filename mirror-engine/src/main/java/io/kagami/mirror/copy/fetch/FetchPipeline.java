@@ -32,6 +32,7 @@ public final class FetchPipeline {
     private final FetcherPool pool;
     private final PriorityGate priority;
     private final BlockedLogs blocked;
+    private final BufferGate buffer;
     private final CompactionWatch compaction;
     private final LogStartFollower starts;
     private final RecreatedTopics recreated;
@@ -52,15 +53,17 @@ public final class FetchPipeline {
         this.throttle = new FetchThrottle(mirror, budget);
         this.pool = new FetcherPool(mirror, source, this::newFetcher, this::isHeld);
         this.blocked = new BlockedLogs(mirror, pool);
+        this.buffer = new BufferGate(mirror, partitions, pool);
         this.priority = new PriorityGate(mirror, () -> partitions, pool);
         this.compaction = new CompactionWatch(mirror, pool, retention);
         this.starts = new LogStartFollower(mirror, retention, deletions);
         this.recreated = new RecreatedTopics(mirror);
-        this.responses = new FetchResponseHandler(mirror, source, pool, compaction, starts, recreated, probe, blocked);
+        this.responses =
+                new FetchResponseHandler(mirror, source, pool, compaction, starts, recreated, probe, blocked, buffer);
     }
 
     private boolean isHeld(PartitionFetch part) {
-        return priority.holds(part) || blocked.holds(part);
+        return priority.holds(part) || blocked.holds(part) || part.awaitsBuffer();
     }
 
     private SourceFetcher newFetcher(int node) {
@@ -97,11 +100,13 @@ public final class FetchPipeline {
     public void remove(PartitionFetch part) {
         partitions.remove(part);
         priority.remove(part);
+        mirror.buffer().forget(part.id());
         stop(part);
     }
 
     public void start(PartitionFetch part) {
         part.assignment().start();
+        buffer.checkSoon();
         attach(part);
     }
 
@@ -211,6 +216,7 @@ public final class FetchPipeline {
     public void close() {
         priority.close();
         blocked.close();
+        buffer.close();
         compaction.store(partitions);
         pool.close();
     }

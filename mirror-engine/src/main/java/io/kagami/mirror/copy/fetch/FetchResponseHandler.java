@@ -52,6 +52,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
     private final CompactionWatch compaction;
     private final TailCheck tails;
     private final BlockedLogs blocked;
+    private final BufferGate gate;
 
     FetchResponseHandler(
             LeaderContext mirror,
@@ -61,7 +62,9 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             LogStartFollower starts,
             RecreatedTopics recreation,
             BatchProbe probe,
-            BlockedLogs blocked) {
+            BlockedLogs blocked,
+            BufferGate gate) {
+        this.gate = gate;
         this.blocked = blocked;
         this.mirror = mirror;
         this.source = source;
@@ -329,6 +332,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
                     part.onAppended(bytes, outcome.position().endOffset());
                     mirror.meters().appended(part.id().topic(), bytes, walk.records(), walk.batches());
                     part.owner().appended();
+                    gate.checkSoon();
                     starts.follow(part);
                 }
                 case STALE -> {

@@ -151,6 +151,11 @@ public final class PartitionFetch {
         return writesInFlight > 0;
     }
 
+    /** Whether a buffer has no room for more of its records. */
+    boolean awaitsBuffer() {
+        return mirror.buffer().isWaiting(id);
+    }
+
     /** Whether the destination log's disk does not respond. */
     public boolean isLogBlocked() {
         return mirror.local().blockedMs(id) >= BLOCKED_MS;
@@ -168,6 +173,7 @@ public final class PartitionFetch {
 
     public void onSourceStart(long offset) {
         sourceStart = offset;
+        mirror.local().sourceStart(id, offset);
     }
 
     /** The source's deletions below this offset are ordinary, or salvaged. A new action may have truncated the log, and so resets it. */
@@ -276,7 +282,7 @@ public final class PartitionFetch {
 
     /** Responses to ranges arrive in any order, so their offsets only count where they are higher. */
     void onRangeOffsets(int leaderEpoch, long logStartOffset, long highWatermark, Moment requestedAt) {
-        sourceStart = Math.max(sourceStart, logStartOffset);
+        onSourceStart(Math.max(sourceStart, logStartOffset));
         updateSourceEnd(Math.max(sourceEnd, highWatermark));
         measuredAt = measuredAt.max(requestedAt);
         if (mark.leaderEpoch() == leaderEpoch) {

@@ -107,7 +107,8 @@ final class PriorityGate {
         boolean beginning = mirror.executor().elapsedMs() - beganMs < BEGIN_MS;
         boolean fetched = part.phase() == Phase.MIRRORING
                 && part.fetcher() != null
-                && part.fetcher().connected();
+                && part.fetcher().connected()
+                && !part.awaitsBuffer();
         if (!fetched || part.sourceEnd() < 0) {
             ends.remove(part);
             boolean aligning = part.phase() == null || part.phase() == Phase.LOG_ALIGNMENT;

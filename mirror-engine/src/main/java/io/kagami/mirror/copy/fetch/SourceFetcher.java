@@ -310,7 +310,7 @@ final class SourceFetcher implements CatchUp.Owner, SessionMeasurement {
         }
     }
 
-    private void pumpSoon() {
+    void pumpSoon() {
         if (!pumpPosted) {
             pumpPosted = true;
             mirror.executor().post(() -> {

@@ -37,7 +37,7 @@ public record RoleFlags(String mirror, Desired desired, Set<Permit> permits, For
             TopicRole.Mirrored mirrored = new TopicRole.Mirrored(
                     mirror, desired == Desired.PAUSED, refill(), trigger(), select(permits, PERMISSIONS::contains));
             return forwarding.stage() == Forwarding.Stage.OFF
-                    ? mirrored
+                    ? besidePush(mirrored)
                     : new TopicRole.Forwarded(mirrored, forwarding.stage() == Forwarding.Stage.CLOSED);
         }
         Stop stop = new Stop(
@@ -46,17 +46,33 @@ public record RoleFlags(String mirror, Desired desired, Set<Permit> permits, For
                 permits.contains(Permit.FORCE),
                 forwarding.stage() != Forwarding.Stage.OFF,
                 select(permits, STOP_OPTIONS::contains));
-        Push.Stage stage = push == null ? Push.Stage.OFF : push.stage();
-        if (stage.isReadOnly()) {
-            return new TopicRole.HandingOver(push.mirror(), stage == Push.Stage.HANDED_OVER, stop);
-        } else if (stage != Push.Stage.OFF) {
-            return new TopicRole.Pushed(push.mirror(), push.paused(), stage == Push.Stage.ENDING, stop);
-        } else if (mirror != null && anyReadOnly.getAsBoolean()) {
-            return new TopicRole.Stopping(stop);
+        if (mirror != null && anyReadOnly.getAsBoolean()) {
+            return besidePush(new TopicRole.Stopping(stop));
+        } else if (isPushed()) {
+            return pushed(stop);
         }
         return push == null && stop.equals(Stop.NONE)
                 ? TopicRole.Writable.LOCAL
                 : new TopicRole.Writable(stop, push == null ? null : push.mirror());
+    }
+
+    private boolean isPushed() {
+        return push != null && push.isActive();
+    }
+
+    /** A mirror pushes its own topics only after their stop. */
+    private TopicRole besidePush(TopicRole source) {
+        if (!isPushed()) {
+            return source;
+        }
+        TopicRole target = pushed(source.lastStop());
+        return push.mirror().equals(mirror) ? target : new TopicRole.Relayed(source, target);
+    }
+
+    private TopicRole pushed(Stop stop) {
+        return push.stage().isReadOnly()
+                ? new TopicRole.HandingOver(push.mirror(), push.stage() == Push.Stage.HANDED_OVER, stop)
+                : new TopicRole.Pushed(push.mirror(), push.paused(), push.stage() == Push.Stage.ENDING, stop);
     }
 
     /** A restore and a copy-back end only when the topic has caught up, so they cover a recopy that was requested meanwhile. */

@@ -9,6 +9,8 @@ import io.kagami.mirror.core.role.TopicRole.Forwarded;
 import io.kagami.mirror.core.role.TopicRole.HandingOver;
 import io.kagami.mirror.core.role.TopicRole.Mirrored;
 import io.kagami.mirror.core.role.TopicRole.Pushed;
+import io.kagami.mirror.core.role.TopicRole.Refill;
+import io.kagami.mirror.core.role.TopicRole.Relayed;
 import io.kagami.mirror.core.role.TopicRole.Trigger;
 import io.kagami.mirror.core.role.TopicRole.Writable;
 import io.kagami.protocol.status.StatusCode;
@@ -22,7 +24,9 @@ public final class RoleRules {
 
     /** @param mirror the one that the command names; any value for {@link Command#DELETE_OR_GROW} */
     public static Verdict decide(TopicRole role, Command command, String mirror) {
-        if (role instanceof Forwarded forwarded) {
+        if (role instanceof Relayed relayed) {
+            return whileRelayed(relayed, command, mirror);
+        } else if (role instanceof Forwarded forwarded) {
             return whileForwarded(forwarded, command, mirror);
         } else if (role instanceof Mirrored mirrored) {
             return whileMirrored(mirrored, command, mirror);
@@ -38,7 +42,8 @@ public final class RoleRules {
 
     private static Verdict whileMirrored(Mirrored role, Command command, String mirror) {
         if (!role.mirror().equals(mirror)) {
-            return inOtherMirror(role, command, mirror);
+            boolean relays = command == Command.PUSH && role.refill() == Refill.NONE;
+            return relays ? PROCEED : inOtherMirror(role, command, mirror);
         }
         Verdict unlessPaused = role.paused() ? refused(StatusCode.TOPIC_PAUSED.of()) : PROCEED;
         return switch (command) {
@@ -74,14 +79,34 @@ public final class RoleRules {
 
     /** Its producers depend on the mirror, so nothing may interrupt that. */
     private static Verdict whileForwarded(Forwarded role, Command command, String mirror) {
+        if (!role.mirror().equals(mirror)) {
+            return inOtherMirror(role, command, mirror);
+        }
         Verdict mirrored = whileMirrored(role.mirrored(), command, mirror);
-        if (!role.mirror().equals(mirror) || mirrored.isRefused()) {
+        if (mirrored.isRefused()) {
             return mirrored;
         }
         return switch (command) {
             case PAUSE, RECOPY -> refused(StatusCode.TOPIC_FORWARDED.of());
             case EXCLUDE, FORWARD -> UNCHANGED;
             case FORWARD_OFF -> role.held() ? refused(StatusCode.FORWARD_SWITCHING.of()) : PROCEED;
+            default -> mirrored;
+        };
+    }
+
+    /** Each of the two mirrors has its own commands, except for those that would replace the log that the target has a copy of. */
+    private static Verdict whileRelayed(Relayed role, Command command, String mirror) {
+        if (role.isPushedBy(mirror) && command != Command.DELETE_OR_GROW) {
+            Verdict pushed = decide(role.target(), command, mirror);
+            return command == Command.HANDOVER && !pushed.isRefused()
+                    ? refused(StatusCode.HANDOVER_OF_RELAYED.of(role.mirror()))
+                    : pushed;
+        }
+        Verdict mirrored = decide(role.source(), command, mirror);
+        return switch (command) {
+            case PUSH -> refused(StatusCode.TOPIC_PUSHED.of(role.pusher()));
+            case RESTORE, RECOPY, FORWARD ->
+                mirrored.isRefused() ? mirrored : refused(StatusCode.TOPIC_PUSHED.of(role.pusher()));
             default -> mirrored;
         };
     }

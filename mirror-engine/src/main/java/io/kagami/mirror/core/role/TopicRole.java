@@ -73,7 +73,60 @@ public sealed interface TopicRole {
     /** @param decided whether the topic belongs to the target, so that no timeout makes it writable again */
     record HandingOver(String pusher, boolean decided, Stop lastStop) implements TopicRole {}
 
-    /** Present for a forwarded topic too. */
+    /**
+     * Pushed by one mirror, while another still writes the log. The stop leaves a {@link Pushed} topic with the same progress.
+     *
+     * @param source {@link Mirrored} or {@link Stopping}
+     * @param target {@link Pushed}; on a buffer, which never stops a topic, also {@link HandingOver}
+     */
+    record Relayed(TopicRole source, TopicRole target) implements TopicRole {
+        @Override
+        public Optional<Mirrored> mirroring() {
+            return source.mirroring();
+        }
+
+        @Override
+        public Stop lastStop() {
+            return source.lastStop();
+        }
+
+        @Override
+        public String mirror() {
+            return source.mirror();
+        }
+
+        @Override
+        public String pusher() {
+            return target.pusher();
+        }
+
+        @Override
+        public Refill refill() {
+            return source.refill();
+        }
+
+        @Override
+        public Trigger trigger() {
+            return source.trigger();
+        }
+
+        @Override
+        public boolean isMirrored() {
+            return source.isMirrored();
+        }
+
+        @Override
+        public boolean isStopping() {
+            return source.isStopping();
+        }
+
+        @Override
+        public boolean isHandingOver() {
+            return target.isHandingOver();
+        }
+    }
+
+    /** Present for a forwarded or relayed topic too. */
     default Optional<Mirrored> mirroring() {
         return this instanceof Forwarded forwarded
                 ? Optional.of(forwarded.mirrored())
@@ -182,6 +235,15 @@ public sealed interface TopicRole {
 
     default boolean isPushedBy(String name) {
         return name.equals(pusher());
+    }
+
+    default boolean isRelayed() {
+        return this instanceof Relayed;
+    }
+
+    /** The role that the commands of its pusher see. */
+    default TopicRole forPusher() {
+        return this instanceof Relayed relayed ? relayed.target() : this;
     }
 
     default boolean isHandingOver() {

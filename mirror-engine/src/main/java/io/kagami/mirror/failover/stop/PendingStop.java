@@ -130,8 +130,9 @@ final class PendingStop {
                 onStopped(topic);
                 continue;
             }
-            Notice refusal =
-                    verdict.isRefused() ? verdict.cause() : options.drains() ? drainRefusal(topic, statuses) : null;
+            Notice refusal = verdict.isRefused()
+                    ? verdict.cause()
+                    : options.drains() ? drainRefusal(topic, statuses) : failoverRefusal();
             if (refusal == null) {
                 admittedIndexes.put(topic.name(), topic.desiredIndex());
                 operation.expiry(topic.name()).ifPresentOrElse(this::add, () -> topics.add(topic));
@@ -208,6 +209,10 @@ final class PendingStop {
     }
 
     /** Why a drain could never finish, or null. */
+    private Notice failoverRefusal() {
+        return mirror.isBuffer() ? StatusCode.NOT_ON_BUFFER.of("serve clients after a failover") : null;
+    }
+
     private static Notice drainRefusal(LocalTopic topic, StatusSnapshot statuses) {
         List<String> failed = statuses.of(topic.name()).stream()
                 .filter(part -> part.phase() == Phase.FAILED && part.state().retryAttempt() < 0)

@@ -35,8 +35,10 @@ record StopResults(MirrorContext mirror, Receipts receipts, PendingStop stop) {
         result.refused().keySet().forEach(topic -> stop.add(notDrained(topic, seconds, result)));
         stop.warnOfUnmirrored(result.sourceTopics());
         ForwardReport.unconfirmed(result.forwards(), result.drained()).forEach(stop.operation()::warn);
-        result.drained()
-                .forEach(topic -> deletedEarlier(topic, result.statuses()).ifPresent(stop::warn));
+        if (!mirror.isBuffer()) {
+            result.drained()
+                    .forEach(topic -> deletedEarlier(topic, result.statuses()).ifPresent(stop::warn));
+        }
         String losses = mirror.ledger().countAll(mirror.name()).entrySet().stream()
                 .map(kind -> kind.getValue() + " " + kind.getKey())
                 .collect(Collectors.joining(", "));

@@ -13,6 +13,7 @@ import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.operation.Runner;
 import io.kagami.mirror.operation.Steps;
+import io.kagami.mirror.operation.TopicResults;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -194,6 +195,11 @@ final class StopRun implements Steps<StopState> {
                 .thenCompose(result -> stop.readLedger(mirror.ledger().refreshCount(mirror.name()), null)
                         .thenCompose(counted -> {
                             results.addDrain(result);
+                            if (mirror.isBuffer()) {
+                                // Without a stop, the relay can continue if the handover fails.
+                                result.drained().forEach(topic -> stop.add(TopicResults.ok(topic)));
+                                return record(List.of());
+                            }
                             shared.receipts().onDrained(result.confirmed());
                             return record(result.drained());
                         }));

@@ -59,7 +59,7 @@ final class HandoverCommand implements Runnable {
     public void run() {
         operation.request().selection().topics().forEach(this::admit);
         List<String> names = open.stream().map(PushedTopic::name).toList();
-        HandoverGroups groups = new HandoverGroups(peers, names);
+        HandoverGroups groups = new HandoverGroups(peers, names, force);
         if (!open.isEmpty() && !mirror.cluster().supports(Feature.COPY_BACK)) {
             operation.warn(StatusCode.HANDOVER_RETAINS_NOTHING.of());
         }
@@ -117,7 +117,7 @@ final class HandoverCommand implements Runnable {
     }
 
     private boolean isStandby(String name) {
-        return stages.awaitsTakeOver(name)
+        return stages.isKept(name)
                 || mirror.cluster()
                         .topic(name)
                         .filter(topic -> mirror.covers(name)
@@ -145,6 +145,7 @@ final class HandoverCommand implements Runnable {
                         }))
                 .thenCompose(checked -> refuseUnlessForced(groups::missingAcls))
                 .thenCompose(checked -> refuseUnlessForced(groups::otherTypes))
+                .thenCompose(checked -> refuseUnlessForced(groups::trialCommits))
                 .thenCompose(checked -> refusals.isEmpty()
                         ? new TargetAccess(
                                         peers,
@@ -198,7 +199,7 @@ final class HandoverCommand implements Runnable {
                 .each(
                         open,
                         1,
-                        topic -> !refusals.isEmpty() || operation.isResumed() || mirror.isFrozen()
+                        topic -> !refusals.isEmpty() || operation.isResumed() || mirror.isFrozen() || mirror.isBuffer()
                                 ? completedFuture(null)
                                 : new HandoverEnd(peers, topic)
                                         .retainAhead(() -> operation.advance(State.CHECKING, 0, notices.size()))
@@ -273,8 +274,9 @@ final class HandoverCommand implements Runnable {
     private void noteOlderRecords(String topic, List<PushStatus> statuses) {
         List<String> partitions = statuses.stream()
                 .map(PushStatus::description)
-                .filter(part ->
-                        part.sourceStartOffset() >= 0 && part.sourceStartOffset() < part.destinationStartOffset())
+                .filter(part -> !mirror.isBuffer()
+                        && part.sourceStartOffset() >= 0
+                        && part.sourceStartOffset() < part.destinationStartOffset())
                 .map(part -> part.partition() + " (below offset " + part.destinationStartOffset() + ")")
                 .toList();
         PushResults.naming(StatusCode.HANDOVER_OLDER_RECORDS, partitions).forEach(notices.get(topic)::add);

@@ -63,6 +63,7 @@ final class HandoverGroups {
     private final TargetGroups target;
     private final HandoverGroupConfigs configs;
     private final Set<String> topics;
+    private final boolean force;
     private final Map<String, Outcome> outcomes = new HashMap<>();
     private final Map<PartitionName, Long> startOffsets = new HashMap<>();
 
@@ -70,6 +71,11 @@ final class HandoverGroups {
     private final Map<String, Map<GroupPartition, SeenOffset>> intended = new TreeMap<>();
 
     HandoverGroups(PushPeers peers, Collection<String> topics) {
+        this(peers, topics, false);
+    }
+
+    HandoverGroups(PushPeers peers, Collection<String> topics, boolean force) {
+        this.force = force;
         this.peers = peers;
         this.mirror = peers.mirror();
         this.target = peers.groups();
@@ -141,11 +147,42 @@ final class HandoverGroups {
                         .findAny());
     }
 
+    /** Names the groups that were tried on the target of a relay. Their real progress is on the source. */
+    CompletableFuture<Optional<Notice>> trialCommits() {
+        if (topics.stream().noneMatch(this::wasRelayed)) {
+            return completedFuture(Optional.empty());
+        }
+        HandoverGroups probe = new HandoverGroups(peers, topics);
+        return peers.flow()
+                .retry(PushPeers.RETRY_MS, () -> probe.readWithStartOffsets().thenCompose(probe::decide))
+                .thenApply(decided -> probe.trials());
+    }
+
+    private Optional<Notice> trials() {
+        Set<String> groups = new TreeSet<>();
+        topics.stream()
+                .filter(this::wasRelayed)
+                .forEach(topic -> groups.addAll(outcome(topic).changed()));
+        return PushResults.naming(StatusCode.HANDOVER_TRIAL_COMMITS, groups).findAny();
+    }
+
+    /** Whether its push has begun before its stop. */
+    private boolean wasRelayed(String topic) {
+        return mirror.cluster()
+                .topic(topic)
+                .filter(local -> local.role().isRelayed()
+                        || (local.role().isStopped()
+                                && mirror.pushed(topic)
+                                        .filter(found -> found.push().id() < local.desiredIndex())
+                                        .isPresent()))
+                .isPresent();
+    }
+
     /**
      * Completes with what keeps the groups from moving. Unless it is forced, nothing is committed while a group has members here, and it fails if
      * an offset changes meanwhile.
      */
-    CompletableFuture<List<Notice>> commit(boolean force, BooleanSupplier current) {
+    CompletableFuture<List<Notice>> commit(BooleanSupplier current) {
         outcomes.values().forEach(outcome -> Stream.of(outcome.active(), outcome.stayed(), outcome.changed())
                 .forEach(Set::clear));
         return readWithStartOffsets().thenCompose(groups -> {
@@ -182,12 +219,18 @@ final class HandoverGroups {
         });
     }
 
+    private CompletableFuture<?> decide(Map<String, Standing> groups) {
+        intended.clear();
+        return peers.flow().each(groups.keySet(), GROUPS_AT_ONCE, group -> changes(group, groups.get(group))
+                .exceptionallyCompose(HandoverGroups::noneIfRefused));
+    }
+
     /** A later attempt must tell these commits from those of somebody else. */
     private CompletableFuture<?> rememberCommits(Map<String, Standing> groups, BooleanSupplier current) {
-        intended.clear();
-        return peers.flow()
-                .each(groups.keySet(), GROUPS_AT_ONCE, group -> changes(group, groups.get(group))
-                        .exceptionallyCompose(HandoverGroups::noneIfRefused))
+        return decide(groups)
+                .thenRun(() -> trials().ifPresent(cause -> {
+                    throw new Halt(cause);
+                }))
                 .thenCompose(decided -> peers.flow().each(intended.keySet(), PushPeers.TOPICS_AT_ONCE, name -> {
                     TargetMemory memory = peers.memory(name);
                     if (memory.offsets() == null || !current.getAsBoolean()) {
@@ -327,9 +370,11 @@ final class HandoverGroups {
         Outcome outcome = outcome(topic.name());
         SeenOffset seen = seen(topic, key, found);
         boolean changed = found != seen.offset() && found != seen.replacement();
-        if (found >= 0 && found != own) {
+        boolean relayed = wasRelayed(topic.name());
+        if (found >= 0 && found != own && !(relayed && force)) {
             // A frozen cluster and an undo return an earlier state, which includes the offsets that were only synced.
-            if (!mirror.isFrozen()
+            if (!relayed
+                    && !mirror.isFrozen()
                     && !mirror.isStoppedByUndo(topic.name())
                     && (changed || seen.replacement() < 0)
                     && (isAsSynced(key.group(), topic, key.partition(), own)

@@ -173,7 +173,7 @@ final class HandoverRun implements Steps<HandoverState> {
 
     private CompletableFuture<List<Notice>> commitGroups(BooleanSupplier current) {
         boolean force = operation.request().selection().permits().contains(Permit.FORCE);
-        return groups.commit(force, current).thenApply(obstacles -> {
+        return groups.commit(current).thenApply(obstacles -> {
             if (!force) {
                 return obstacles;
             }
@@ -194,7 +194,19 @@ final class HandoverRun implements Steps<HandoverState> {
                 .thenCompose(all -> peers.flow().on(peers.mirror().groups().flush()))
                 .thenCompose(all -> peers.flow()
                         .each(topics, PushPeers.TOPICS_AT_ONCE, topic -> new HandoverEnd(peers, topic)
-                                .checkEnds(false)));
+                                .checkEnds(false)))
+                .thenCompose(all -> requireNoLag(topics));
+    }
+
+    /** The topics of a buffer are still mirrored, so a producer on the source can have added records. */
+    private CompletableFuture<Void> requireNoLag(List<PushedTopic> topics) {
+        return peers.statuses(peers.mirror().isBuffer() ? topics : List.of(), false)
+                .thenAccept(statuses -> {
+                    if (statuses.stream()
+                            .anyMatch(status -> status.description().lag() != 0)) {
+                        throw new Halt(lag(statuses));
+                    }
+                });
     }
 
     /** The logs have grown since the command checked them, and a config may have changed. */

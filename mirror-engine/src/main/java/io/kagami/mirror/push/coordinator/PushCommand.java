@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.role.Command;
@@ -147,8 +148,8 @@ final class PushCommand implements Runnable {
                 .orElseThrow(() -> new Refused(
                         Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), "the topic does not exist on this cluster"));
         Optional<Push> push = mirror.pushes().find(name).map(PushedTopic::push);
-        boolean running =
-                local.role().isPushed() && !(local.role() instanceof TopicRole.Pushed pushed && pushed.ending());
+        boolean running = local.role().isPushed()
+                && !(local.role().forPusher() instanceof TopicRole.Pushed pushed && pushed.ending());
         if (running == ends() || push.flatMap(Push::failure).isPresent()) {
             if (operation.expiry(name).isPresent()) {
                 return completedFuture(operation.expiry(name).get());
@@ -199,6 +200,12 @@ final class PushCommand implements Runnable {
         } else if (rule != null) {
             // The mirror would not copy it back after the handover.
             throw new Halt(StatusCode.EXCLUDED_BY_RULE.of(rule));
+        } else if (local.role().isMirrored() && !mirror.cluster().supports(Feature.RELAY)) {
+            throw new Refused(
+                    Errors.UNSUPPORTED_VERSION.code(),
+                    "the push of a mirrored topic needs the same release on every node; finish the upgrade first");
+        } else if (mirror.isBuffer() && request.permits().contains(Permit.RECREATE)) {
+            throw new Halt(StatusCode.NOT_ON_BUFFER.of("push a topic again from its start"));
         }
         return (request.permits().contains(Permit.UNDO) ? undos.apply(local.name()) : completedFuture(SavedTarget.NONE))
                 .thenCompose(

@@ -3,6 +3,7 @@ package io.kagami.mirror.push.coordinator;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.TopicOrigins;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.peer.PushCalls;
@@ -126,7 +127,13 @@ final class PushPlan {
     }
 
     private CompletableFuture<Void> inspect() {
-        if (target.exists() && target.id().equals(Uuid.ZERO_UUID)) {
+        if (local.role().isWrittenByMirror()
+                && !new TopicOrigins(
+                                peers.mirror().cluster(),
+                                peers.client().cluster().pinned())
+                        .isOtherSource(local.mirror())) {
+            throw new Halt(StatusCode.PUSH_TO_SOURCE.of(local.mirror()));
+        } else if (target.exists() && target.id().equals(Uuid.ZERO_UUID)) {
             refusals.add(StatusCode.PUSH_UNSUPPORTED.of("the topic has no ID; raise inter.broker.protocol.version"));
         } else if (target.partitions() > local.partitions() && !(undo && mayRecreate)) {
             refusals.add(StatusCode.PUSH_MORE_PARTITIONS.of(target.partitions(), local.partitions()));
@@ -189,7 +196,7 @@ final class PushPlan {
                 notices.add(StatusCode.PUSH_EXCLUDED_CONFIGS.of(TargetConfigs.describe(excluded)));
             }
             requireBrokers();
-            return survey();
+            return survey().thenRun(() -> refusals.addAll(obstacles()));
         });
     }
 

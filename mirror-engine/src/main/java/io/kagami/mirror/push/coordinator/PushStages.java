@@ -2,12 +2,15 @@ package io.kagami.mirror.push.coordinator;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.RoleRules;
 import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.operation.Operation;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.push.core.Push;
@@ -83,14 +86,20 @@ final class PushStages {
 
     /** Finishes the handovers that have waited for the take-over. */
     void configured() {
-        if (!peers.mirror().isFrozen()) {
+        if (!keepsHandedOver()) {
             List.copyOf(kept.keySet()).forEach(this::advance);
             kept.clear();
         }
     }
 
-    boolean awaitsTakeOver(String name) {
-        return peers.mirror().isFrozen()
+    /** Neither a frozen cluster nor a buffer mirrors a topic back. */
+    private boolean keepsHandedOver() {
+        return peers.mirror().isFrozen() || peers.mirror().isBuffer();
+    }
+
+    /** Whether the handover is complete, although the topic is not mirrored again. */
+    boolean isKept(String name) {
+        return keepsHandedOver()
                 && peers.mirror()
                         .pushed(name)
                         .filter(topic -> topic.push().id() == kept.getOrDefault(name, -1L))
@@ -100,7 +109,7 @@ final class PushStages {
     private void advance(String name) {
         Push.Stage stage =
                 peers.mirror().pushed(name).map(topic -> topic.push().stage()).orElse(Push.Stage.OFF);
-        if (stage == Push.Stage.OFF || stage == Push.Stage.PUSHING || awaitsTakeOver(name)) {
+        if (stage == Push.Stage.OFF || stage == Push.Stage.PUSHING || isKept(name)) {
             problems.remove(name);
         } else if (!isInHandover(name, stage) && busy.add(name)) {
             steps.run(() -> peers.mirror()
@@ -130,7 +139,7 @@ final class PushStages {
             case CLOSED, RESTORING ->
                 peers.change(claims.containsKey(topic.name()) ? List.of() : List.of(topic.to(Push.Stage.PREPARING)));
             case HANDED_OVER ->
-                peers.mirror().isFrozen()
+                keepsHandedOver()
                         ? new HandoverEnd(peers, topic)
                                 .writeReceipt()
                                 .thenRun(() ->
@@ -147,6 +156,7 @@ final class PushStages {
     /** It also runs after a recover and a reverted handover, when somebody else may have set an override. */
     private CompletableFuture<Void> setConfigs(PushedTopic topic) {
         return peers.targetOf(topic)
+                .thenCompose(found -> grow(topic, found))
                 .thenCompose(found -> apply(topic, found, configs -> {
                     DestinationConfigs local = peers.localConfigs(topic.name());
                     Map<String, String> changes = configs.forPush(local);
@@ -160,6 +170,14 @@ final class PushStages {
                     }
                     return changes;
                 }));
+    }
+
+    /** The mirror of a relayed topic may have added partitions. */
+    private CompletableFuture<TargetTopics.Topic> grow(PushedTopic topic, TargetTopics.Topic found) {
+        int partitions = topic.push().partitions().size();
+        return found.partitions() >= partitions
+                ? completedFuture(found)
+                : peers.topics().grow(found, partitions).thenApply(grown -> found);
     }
 
     /** A topic that no broker has any more leaves nothing to restore. One broker alone may have outdated metadata. */
@@ -245,7 +263,7 @@ final class PushStages {
         Verdict verdict = peers.mirror()
                 .cluster()
                 .topic(topic)
-                .map(local -> peers.mirror().decide(local, command))
+                .map(local -> decide(local, command))
                 .orElse(new Verdict(Verdict.Outcome.REFUSED, StatusCode.NOT_PUSHED.of()));
         Notice cause = verdict.cause();
         return cause != null
@@ -253,6 +271,16 @@ final class PushStages {
                         && (cause.is(StatusCode.HANDOVER_PENDING) || cause.is(StatusCode.PUSH_PENDING))
                 ? new Verdict(verdict.outcome(), cause.with("reason", problems.get(topic)))
                 : verdict;
+    }
+
+    /** A buffer hands a topic over while it is mirrored. The role of a mirrored topic does not show a push that is off. */
+    private Verdict decide(LocalTopic topic, Command command) {
+        MirrorContext mirror = peers.mirror();
+        if (command == Command.PUSH_OFF && !topic.role().isPushed() && mirror.hasPushed(topic.name())) {
+            return new Verdict(Verdict.Outcome.UNCHANGED, null);
+        }
+        boolean unstopped = mirror.isBuffer() && command == Command.HANDOVER;
+        return RoleRules.decide(unstopped ? topic.role().forPusher() : topic.role(), command, mirror.name());
     }
 
     /** Why the topic has not left the stage. */

@@ -9,7 +9,9 @@ import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.failover.tail.Tails;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.operation.RejoinGate;
+import io.kagami.mirror.operation.TopicResults;
 import io.kagami.mirror.peer.MirrorPeers;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.LocalPushes.StageChange;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -30,12 +32,14 @@ import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
 import io.kagami.protocol.MirrorMessages.VerifyRange;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -184,7 +188,10 @@ public final class Pushes {
                     .map(topic -> new MirrorTopicDescription(
                             topic.name(),
                             topic.topicId(),
-                            topic.push().state().name(),
+                            (peers.mirror().isBuffer() && stages.isKept(topic.name())
+                                            ? PushState.HANDED_OVER
+                                            : topic.push().state())
+                                    .name(),
                             List.of(),
                             byTopic.getOrDefault(topic.name(), List.of())))
                     .toList();
@@ -194,7 +201,8 @@ public final class Pushes {
     /** What needs an operator. The list is bounded. */
     public List<Notice> notes(List<PushedTopic> topics) {
         return Stream.concat(
-                        Stream.concat(failure(topics).stream(), kept(topics).stream()),
+                        Stream.of(failure(topics), kept(topics), laterTopics(peers.mirror(), topics))
+                                .flatMap(Optional::stream),
                         topics.stream()
                                 .filter(topic -> stages.hasProblem(topic.name()))
                                 .limit(NOTES_MAX)
@@ -205,13 +213,30 @@ public final class Pushes {
     }
 
     private Optional<Notice> kept(List<PushedTopic> topics) {
-        List<String> names = topics.stream()
-                .map(PushedTopic::name)
-                .filter(stages::awaitsTakeOver)
-                .toList();
-        return names.isEmpty()
+        List<String> names =
+                topics.stream().map(PushedTopic::name).filter(stages::isKept).toList();
+        return names.isEmpty() || !peers.mirror().isFrozen()
                 ? Optional.empty()
                 : Optional.of(StatusCode.FROZEN_HANDOVER.of().with(Notice.SUBJECTS, Texts.some(names)));
+    }
+
+    /** Names the topics that the sources of these relays have got since, and that need a push of their own. */
+    public static Optional<Notice> laterTopics(MirrorContext mirror, List<PushedTopic> topics) {
+        Map<String, Long> firstPushes = new TreeMap<>();
+        topics.forEach(topic -> mirror.cluster()
+                .topic(topic.name())
+                .filter(local -> local.role().isRelayed())
+                .ifPresent(
+                        local -> firstPushes.merge(local.mirror(), topic.push().id(), Math::min)));
+        List<String> later = firstPushes.entrySet().stream()
+                .flatMap(first -> mirror.cluster().topicsOf(first.getKey()).stream()
+                        .filter(topic -> topic.role().isFetched() && topic.desiredIndex() > first.getValue()))
+                .map(LocalTopic::name)
+                .filter(name -> mirror.pushes().find(name).isEmpty())
+                .sorted()
+                .toList();
+        return TopicResults.naming(StatusCode.LATER_TOPICS_NOT_RELAYED, later).stream()
+                .findFirst();
     }
 
     /** Names all failed partitions, with the cause of the first. */

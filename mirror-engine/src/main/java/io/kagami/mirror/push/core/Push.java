@@ -4,6 +4,8 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.Remedy;
 import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -112,6 +114,14 @@ public record Push(
 
     public Push with(List<PushProgress> changed) {
         return new Push(mirror, id, index, stage, paused, target, changed, memory);
+    }
+
+    /** The mirror of a relayed topic has added partitions. The coordinator prepares the target for them, which also reverts an undecided handover. */
+    public Push grownTo(int count, long changeIndex) {
+        List<PushProgress> all = new ArrayList<>(partitions);
+        all.addAll(Collections.nCopies(count - partitions.size(), PushProgress.NEW));
+        Stage next = stage == Stage.HANDED_OVER || stage == Stage.ENDING ? stage : Stage.PREPARING;
+        return new Push(mirror, id, changeIndex, next, paused, target, all, memory);
     }
 
     public Push with(TargetMemory changed) {

@@ -21,6 +21,10 @@ public record PushProgress(
         Notice failure) {
     public static final int NO_OWNER = -1;
 
+    /** Of a partition that is empty on the target. */
+    public static final PushProgress NEW =
+            new PushProgress(new Origin(0, 0, 0), new Compaction(Long.MAX_VALUE, 0, 0), 0, 0, 0, NO_OWNER, null);
+
     /** How long a write without a response is expected to be able to reach the target's log. */
     public static final long FENCE_MS = 30_000;
 
@@ -29,7 +33,7 @@ public record PushProgress(
      *
      * @param commonOffset the batches below were mirrored from this target, and stay at a handover
      * @param startOffset the target's end offset; only the push writes from here on
-     * @param fillOffset an empty target is advanced to this log start offset; otherwise 0
+     * @param fillOffset the target is advanced to this log start offset, because it is empty or the source of a relay has deleted the rest; otherwise 0
      */
     public record Origin(long commonOffset, long startOffset, long fillOffset) {}
 
@@ -61,6 +65,11 @@ public record PushProgress(
                 Math.max(compaction.mostOffset(), compactedOffset),
                 compactedOffset);
         return new PushProgress(origin, range, verifiedOffset, confirmedOffset, generation, owner, failure);
+    }
+
+    public PushProgress filledTo(long offset) {
+        Origin raised = new Origin(origin.commonOffset(), origin.startOffset(), Math.max(origin.fillOffset(), offset));
+        return new PushProgress(raised, compaction, verifiedOffset, confirmedOffset, generation, owner, failure);
     }
 
     /** The target has lost the offsets from this one on. */

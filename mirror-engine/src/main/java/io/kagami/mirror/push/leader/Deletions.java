@@ -12,17 +12,28 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.Optional;
 
 /** Finds where records that either cluster has deleted keep a push from continuing the target's log. It can block on the disk. */
-record Deletions(int partition, DestinationConfigs configs, long nowMs) {
+record Deletions(int partition, DestinationConfigs configs, boolean buffer, long nowMs) {
     static Deletions of(MirrorContext mirror, MirrorPartition id) {
         return new Deletions(
                 id.partition(),
                 mirror.destinationConfigs(mirror.cluster().configs().overrides(id.topic())),
+                mirror.isBuffer(),
                 mirror.executor().nowMs());
     }
 
     Optional<Notice> obstacle(TargetLog target, LeaderLog local, PushProgress progress) {
         PushProgress.Origin origin = progress.origin();
-        if (target.startOffset() > Math.max(local.view().startOffset(), origin.fillOffset())
+        boolean sourceDeleted = local.deletedOffset() >= local.view().startOffset();
+        if (buffer && target.endOffset() < local.view().startOffset() && !sourceDeleted) {
+            if (local.deletedOffset() < 0) {
+                throw TargetCheck.notYet("the partition's mirror has not reached its source yet");
+            }
+            return Optional.of(StatusCode.PUSH_TARGET_TRUNCATED.of(local.view().startOffset(), target.endOffset()));
+        }
+        // A buffer's start says nothing about what the target must have.
+        long retained = buffer ? local.deletedOffset() : local.view().startOffset();
+        if (retained >= 0
+                && target.startOffset() > Math.max(retained, origin.fillOffset())
                 && (target.startOffset() > origin.commonOffset() || !hasExpired(local, target.startOffset()))) {
             // After a handover, this cluster would follow the target's log start offset and delete the only copy.
             return Optional.of(StatusCode.PUSH_HISTORY_MISSING.of(partition));
@@ -30,10 +41,14 @@ record Deletions(int partition, DestinationConfigs configs, long nowMs) {
         boolean hasRecords = target.endOffset() > Math.max(target.startOffset(), origin.fillOffset());
         boolean compacted = local.view().removals().endOffset()
                 > Math.max(target.endOffset(), progress.compaction().leastOffset());
-        boolean deleted = hasPolicy("compact") && local.view().startOffset() > target.endOffset();
+        boolean deleted = isCompacted() && local.view().startOffset() > target.endOffset() && !sourceDeleted;
         return hasRecords && (compacted || deleted)
                 ? Optional.of(StatusCode.PUSH_TOMBSTONES_GONE.of(partition))
                 : Optional.empty();
+    }
+
+    boolean isCompacted() {
+        return hasPolicy("compact");
     }
 
     private boolean hasPolicy(String policy) {

@@ -46,6 +46,8 @@ final class PartitionPush {
     private final TargetCheck check;
     private final ProgressStore store;
     private final PushLag lag;
+    private final SourceDeletions deletions;
+    private final BufferDrops drops;
     private Push push;
 
     /** The last read of the target's log; null before the first. */
@@ -62,6 +64,9 @@ final class PartitionPush {
     private long compareUntilMs = Long.MIN_VALUE;
     private long collidedAt = -1;
     private int retries;
+
+    /** The leader epoch of the last round. */
+    private int checkedEpoch = -1;
 
     /** The {@link Push#index} at which the running round began, or -1. */
     private long roundIndex = -1;
@@ -84,6 +89,8 @@ final class PartitionPush {
         this.check = new TargetCheck(context, id, push.target());
         this.store = new ProgressStore(context, id, electedEpoch, push);
         this.lag = new PushLag(context, id);
+        this.deletions = new SourceDeletions(context, id);
+        this.drops = new BufferDrops(context.mirror(), id);
         this.confirmed = store.stored().confirmedOffset();
         this.compared = store.stored().verifiedOffset();
         this.inheritedFenceMs = loop.elapsedMs() + PushProgress.FENCE_MS;
@@ -131,11 +138,14 @@ final class PartitionPush {
         if (store.stored().owner() == PushProgress.NO_OWNER) {
             inheritedFenceMs = Long.MIN_VALUE;
         }
+        if (isCurrent() && drops.areDue(store.stored().verifiedOffset())) {
+            drops.drop(store.stored().verifiedOffset());
+        }
         if (writer != null && !writes) {
             writer.stop(null);
         } else if (writer != null) {
             compareOn();
-            if (isComplete() && store.stored().verifiedOffset() < compared) {
+            if (store.stored().verifiedOffset() < compared && (isComplete() || drops.areDue(compared))) {
                 checkpoint();
             }
             writer.pump();
@@ -161,9 +171,9 @@ final class PartitionPush {
 
     private void round() {
         roundIndex = push.index();
-        confirmed = Math.max(confirmed, store.stored().confirmedOffset());
         then(Flow.attempt(() -> {
                     PushWriter.Checked checked = PushWriter.Checked.of(context.log(id));
+                    resume(checked.leaderEpoch());
                     return check.read()
                             .thenCompose(log -> {
                                 seen = log;
@@ -177,26 +187,51 @@ final class PartitionPush {
                 }));
     }
 
+    /** A mirror raises the leader epoch when it truncates, and lowers only the stored offsets. */
+    private void resume(int leaderEpoch) {
+        PushProgress stored = store.stored();
+        boolean same = leaderEpoch == checkedEpoch;
+        checkedEpoch = leaderEpoch;
+        confirmed = same ? Math.max(confirmed, stored.confirmedOffset()) : stored.confirmedOffset();
+        compared = same ? compared : stored.verifiedOffset();
+    }
+
     private CompletableFuture<Void> claim(PushWriter.Checked checked) {
         confirmed = seen.endOffset();
         lag.onMeasured();
         if (!mayWrite()) {
             return completedFuture(null);
         }
-        long fillOffset = store.stored().origin().fillOffset();
-        if (seen.startOffset() < fillOffset && confirmed >= fillOffset) {
-            return context.logs().deleteRecords(seen.leader(), at(), fillOffset);
-        }
-        return store.claim(progress().pushedFrom(context.log(id).compactedOffset()))
+        return deletions
+                .follow(seen, store.stored())
+                .thenCompose(raised -> store.claim(progress()
+                        .filledTo(raised.origin().fillOffset())
+                        .pushedFrom(context.log(id).compactedOffset())))
+                .thenCompose(this::deleteFilled)
                 .thenCompose(claim -> check.read().thenCompose(log -> {
                     if (log.endOffset() != confirmed) {
                         throw TargetCheck.notYet("the target's end offset is still moving");
                     }
+                    seen = log;
                     retrying = null;
                     writer = new PushWriter(context, this, log, claim, checked);
                     loop.post(this::advance);
                     return writer.ended();
                 }));
+    }
+
+    private CompletableFuture<PushProgress> deleteFilled(PushProgress claim) {
+        long fillOffset = claim.origin().fillOffset();
+        return seen.startOffset() < fillOffset && confirmed >= fillOffset
+                ? context.logs().deleteRecords(seen.leader(), at(), fillOffset).thenApply(deleted -> claim)
+                : completedFuture(claim);
+    }
+
+    /** The next round deletes on the target what the source of a relay has deleted. */
+    void followSourceDeletions() {
+        if (writer != null && deletions.areDue(store.stored())) {
+            writer.stop(null);
+        }
     }
 
     private void then(CompletableFuture<?> step) {
@@ -257,6 +292,9 @@ final class PartitionPush {
         retries = 0;
         retrying = null;
         lag.onConfirmed(write);
+        if (drops.onConfirmed(write) || loop.elapsedMs() < compareUntilMs) {
+            loop.post(this::advance);
+        }
     }
 
     /** The batches behind the first collision are not appended either. */
@@ -307,7 +345,10 @@ final class PartitionPush {
 
     private void compareOn() {
         compared = Math.max(compared, Math.min(confirmed, firstOffset()));
-        if (!comparing && compared < confirmed && loop.elapsedMs() < compareUntilMs && loop.elapsedMs() >= retryAtMs) {
+        if (!comparing
+                && compared < confirmed
+                && (context.mirror().isBuffer() || loop.elapsedMs() < compareUntilMs)
+                && loop.elapsedMs() >= retryAtMs) {
             comparing = true;
             then(compare(compared, confirmed, LogComparer.FETCH_BYTES)
                     .whenComplete((result, cause) -> comparing = false));
@@ -364,6 +405,8 @@ final class PartitionPush {
     PushState state() {
         if (error() != null) {
             return PushState.FAILED;
+        } else if (push.stage() == Push.Stage.HANDED_OVER && context.mirror().isBuffer()) {
+            return PushState.HANDED_OVER;
         }
         return !push.writes() ? push.state() : writer == null ? PushState.CHECKING : PushState.PUSHING;
     }
@@ -378,6 +421,7 @@ final class PartitionPush {
         if (retrying != null && push.writes()) {
             notes.add(retrying);
         }
+        deletions.warning().ifPresent(notes::add);
         return new PushStatus(
                 id,
                 lag.describe(log, state(), seen == null ? -1 : seen.startOffset(), confirmed, error(), notes),

@@ -88,6 +88,11 @@ final class PushLag {
                 log.map(found -> Math.max(0, found.highWatermark() - confirmed)).orElse(-1L);
         if (lag > 0 && log.get().lastStableOffset() == confirmed) {
             notes.add(StatusCode.PUSH_OPEN_TRANSACTION.of(confirmed));
+        } else if (lag > 0 && log.get().pushableOffset() <= confirmed) {
+            notes.add(StatusCode.WAITING.of(
+                    log.get().pushableOffset() == 0
+                            ? "waiting until the partition is mirroring, and has a consistent cut if its mirror keeps one"
+                            : "waiting for the next consistent cut"));
         }
         if (skipped > 0) {
             notes.add(StatusCode.PUSH_SKIPPED.of(skipped));

@@ -53,6 +53,7 @@ public final class PushLeader implements PushCalls {
 
     private static final int TICKS_PER_IDLE_CHECK = 5;
     private static final int TICKS_PER_CHECKPOINT = 15;
+    private static final int TICKS_PER_DELETION = 60;
 
     private final LeaderContext mirror;
     private final PushContext context;
@@ -123,6 +124,9 @@ public final class PushLeader implements PushCalls {
             }
             if (ticks % TICKS_PER_CHECKPOINT == 0) {
                 part.checkpoint();
+            }
+            if (ticks % TICKS_PER_DELETION == 0) {
+                part.followSourceDeletions();
             }
         }
         mirror.meters()

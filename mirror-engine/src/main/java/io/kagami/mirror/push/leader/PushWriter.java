@@ -154,11 +154,11 @@ final class PushWriter {
                 .orElse(null);
         if (log == null) {
             stop(null);
-        } else if (from < log.lastStableOffset()) {
+        } else if (from < log.pushableOffset()) {
             int wanted = readBytes;
             await(context.window()
                     .read((encoder, bytes) ->
-                            encoder.read(checkedLog(from), from, Math.min(wanted, bytes), batchBytes)));
+                            encoder.read(checkedLog(from).pushable(), from, Math.min(wanted, bytes), batchBytes)));
         } else if (cancelWait == null) {
             cancelWait = context.mirror().local().onCommit(owner.id(), log.highWatermark(), () -> context.flow()
                     .loop()
@@ -172,7 +172,7 @@ final class PushWriter {
     /** On a reader thread. */
     private LeaderLog checkedLog(long from) {
         LeaderLog log = context.log(owner.id());
-        if (!checked.covers(log, from)) {
+        if (!checked.covers(log, from) || from >= log.pushableOffset()) {
             throw new Refused(Errors.FENCED_LEADER_EPOCH.code(), "the log has changed since the target was checked");
         }
         return log;

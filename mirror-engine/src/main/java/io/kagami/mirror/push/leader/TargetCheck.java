@@ -96,8 +96,15 @@ final class TargetCheck {
         if (log.endOffset() < confirmed) {
             throw doubt(StatusCode.PUSH_TARGET_TRUNCATED.of(confirmed, log.endOffset()));
         }
-        doubtedAtMs = null;
         LeaderLog local = context.log(id);
+        if (context.mirror()
+                .cluster()
+                .topic(id.topic())
+                .filter(topic -> topic.role().isRelayed())
+                .isPresent()) {
+            requireMirrored(log, local);
+        }
+        doubtedAtMs = null;
         log.producers().stream()
                 .filter(TargetLog.Producer::inTransaction)
                 .findAny()
@@ -132,6 +139,22 @@ final class TargetCheck {
                         throw new Halt(longer(log, local));
                     }
                 });
+    }
+
+    /** A crash can take the last records of a mirrored log. That is a difference only if the source has lost them too. */
+    private void requireMirrored(TargetLog log, LeaderLog local) {
+        if (local.source().startOffset() < 0) {
+            throw notYet("the partition's mirror has not reached its source yet");
+        } else if (log.endOffset() > local.view().endOffset()) {
+            long sourceEnd = local.source().endOffset();
+            if (sourceEnd >= 0 && sourceEnd < log.endOffset()) {
+                throw doubt(longer(log, local));
+            }
+            if (context.mirror().isBuffer()) {
+                context.mirror().buffer().need(id, log.endOffset());
+            }
+            throw notYet("the mirror has not copied the target's last records again yet");
+        }
     }
 
     static Notice longer(TargetLog log, LeaderLog local) {

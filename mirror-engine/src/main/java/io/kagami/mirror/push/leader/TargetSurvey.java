@@ -37,7 +37,7 @@ import org.apache.kafka.common.Uuid;
 /** Finds how a partition of the target relates to this cluster's before a push, and salvages what only the target has. Used on the mirror's loop only. */
 final class TargetSurvey {
     /** A smaller start offset is reached with markers if the principal may not delete records. */
-    private static final long MARKED_START_MAX = 10_000;
+    static final long MARKED_START_MAX = 10_000;
 
     private static final PushProgress.Compaction UNCOMPACTED = new PushProgress.Compaction(0, 0, 0);
 

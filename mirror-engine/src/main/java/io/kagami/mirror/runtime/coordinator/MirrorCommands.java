@@ -105,6 +105,15 @@ final class MirrorCommands {
                 toMirror.add(topic.name());
             }
             boolean nothing = verdict.isUnchanged() && !permits.contains(Permit.ACCEPT_CONFIG);
+            if (!nothing
+                    && topic.role().isRelayed()
+                    && (permits.contains(Permit.TRUNCATE_LOCAL) || permits.contains(Permit.FROM_SCRATCH))) {
+                results.add(TopicResult.of(
+                        topic.name(),
+                        Errors.NONE,
+                        StatusCode.TRUNCATION_FAILS_RELAY.of(topic.role().pusher())));
+                continue;
+            }
             results.add(new TopicResult(
                     topic.name(),
                     Errors.NONE.code(),

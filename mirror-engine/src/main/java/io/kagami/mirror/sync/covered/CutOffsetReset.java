@@ -263,6 +263,8 @@ public final class CutOffsetReset {
 
     private void decide(Row row, FinalLog log) {
         GroupRules.Log range = log.range()
+                .map(own ->
+                        own.from(mirror.relayedFrom(log.id().topic(), log.id().partition())))
                 .orElseThrow(
                         () -> new Refused(Errors.KAFKA_STORAGE_ERROR.code(), "the log of " + log.id() + " is offline"));
         SyncedOffsets.Key key = key(row, log.id());

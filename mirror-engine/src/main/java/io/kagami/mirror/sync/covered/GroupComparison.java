@@ -223,7 +223,12 @@ public final class GroupComparison {
             return offset;
         }
         return status.log()
-                .map(log -> GroupRules.atStop(last, offset, true, log.endOffset(), FencedOffset.range(log)))
+                .map(log -> GroupRules.atStop(
+                        last,
+                        offset,
+                        true,
+                        log.endOffset(),
+                        FencedOffset.range(log).from(mirror.relayedFrom(at.topic(), at.partition()))))
                 .orElse(offset);
     }
 

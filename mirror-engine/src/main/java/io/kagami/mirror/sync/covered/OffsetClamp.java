@@ -154,7 +154,10 @@ public final class OffsetClamp {
         if (current == null) {
             return;
         }
-        GroupRules.Log log = part.range().orElse(null);
+        GroupRules.Log log = part.range()
+                .map(range -> range.from(
+                        mirror.relayedFrom(part.id().topic(), part.id().partition())))
+                .orElse(null);
         if (log == null) {
             failures.put(part.id().topic(), "the log of partition " + part.id().partition() + " is offline");
             return;

@@ -3,7 +3,6 @@ package io.kagami.mirror.sync.moves;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.TargetClient;
@@ -126,7 +125,7 @@ final class ForgottenTopics {
     static boolean isReadOnly(MirrorContext mirror, String name) {
         return mirror.cluster()
                 .topic(name)
-                .filter(topic -> topic.role() instanceof TopicRole.Mirrored)
+                .filter(topic -> topic.role().isMirrored() && !topic.isForwarded())
                 .isPresent();
     }
 

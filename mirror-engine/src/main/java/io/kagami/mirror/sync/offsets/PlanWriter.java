@@ -166,7 +166,7 @@ final class PlanWriter {
 
     private GroupPlan.Log log(PartitionName at, Position position) {
         return new GroupPlan.Log(
-                FencedOffset.range(position),
+                FencedOffset.range(position).from(mirror.relayedFrom(at.topic(), at.partition())),
                 mirror.cluster().topic(at.topic()).map(PlanWriter::rewind).orElse(Rewind.ON_CHANGE));
     }
 

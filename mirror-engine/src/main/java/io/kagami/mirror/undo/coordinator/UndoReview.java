@@ -91,6 +91,8 @@ final class UndoReview {
             return Optional.of(StatusCode.UNDO_OF_STOPPED.of());
         } else if (topic.role().isForwarded()) {
             return Optional.of(StatusCode.TOPIC_FORWARDED.of());
+        } else if (topic.role().isPushed()) {
+            return Optional.of(StatusCode.TOPIC_PUSHED.of(topic.role().pusher()));
         } else if (topic.role().isPaused()) {
             return Optional.of(StatusCode.TOPIC_PAUSED.of());
         }

@@ -10,6 +10,7 @@ import io.kagami.mirror.core.role.TopicRole.HandingOver;
 import io.kagami.mirror.core.role.TopicRole.Mirrored;
 import io.kagami.mirror.core.role.TopicRole.Pushed;
 import io.kagami.mirror.core.role.TopicRole.Refill;
+import io.kagami.mirror.core.role.TopicRole.Relayed;
 import io.kagami.mirror.core.role.TopicRole.Stop;
 import io.kagami.mirror.core.role.TopicRole.Stopping;
 import io.kagami.mirror.core.role.TopicRole.Trigger;
@@ -52,6 +53,12 @@ class RoleRulesTest {
         roles.put("Copying back", mirrored(false, Refill.COPY_BACK, Trigger.HANDOVER));
         roles.put("Forwarded", new Forwarded(plain, false));
         roles.put("Switching", new Forwarded(plain, true));
+        roles.put("Relayed, in the source's mirror", new Relayed(plain, new Pushed("new", false, false, Stop.NONE)));
+        roles.put(
+                "Relayed, in the target's mirror",
+                new Relayed(
+                        new Mirrored("old", false, Refill.NONE, Trigger.NONE, Set.of()),
+                        new Pushed(MIRROR, false, false, Stop.NONE)));
         roles.put("Stopping", new Stopping(STOP));
         roles.put("Stopped", new Writable(STOP, null));
         roles.put("Pushed", new Pushed(MIRROR, false, false, STOP));
@@ -132,6 +139,9 @@ class RoleRulesTest {
                     Push push = new Push(pusher, 1, 1, stage, false, null, List.of());
                     all.add(new RoleFlags(MIRROR, Desired.STOPPED, permits, Forwarding.NONE, push));
                     all.add(new RoleFlags(null, null, permits, Forwarding.NONE, push));
+                    if (!pusher.equals(MIRROR)) {
+                        all.add(new RoleFlags(MIRROR, Desired.MIRRORING, permits, Forwarding.NONE, push));
+                    }
                 }
             }
         }
@@ -174,9 +184,11 @@ class RoleRulesTest {
         Set<Command> changes = EnumSet.complementOf(EnumSet.of(Command.DELETE_MIRROR));
         assertThat(storableRoles())
                 .filteredOn(role -> role.isWrittenByMirror() || role.isPushed())
-                .allSatisfy(
-                        role -> assertThat(changes).noneMatch(command -> RoleRules.decide(role, command, "unrelated")
-                                .proceeds()));
+                .allSatisfy(role -> assertThat(changes)
+                        .filteredOn(command -> command != Command.PUSH
+                                || !role.equals(role.mirroring().orElse(null)))
+                        .noneMatch(command ->
+                                RoleRules.decide(role, command, "unrelated").proceeds()));
     }
 
     @Test

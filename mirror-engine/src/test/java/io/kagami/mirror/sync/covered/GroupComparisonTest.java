@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.RelayBuffer;
 import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.Settings;
@@ -82,7 +83,8 @@ class GroupComparisonTest {
                         null,
                         null,
                         null),
-                null);
+                null,
+                new RelayBuffer());
         PartitionLeaders leaders = new PartitionLeaders(mirror, null);
         SyncedGroups synced = new SyncedGroups(mirror);
         CoveredOffsets covered = new CoveredOffsets(mirror, synced, new CoveredStore(mirror), null, () -> 0);

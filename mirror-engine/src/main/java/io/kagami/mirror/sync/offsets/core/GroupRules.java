@@ -11,6 +11,11 @@ public final class GroupRules {
 
     /** The destination's log of the partition. */
     public record Log(long startOffset, long highWatermark, int leaderEpoch) {
+        /** Also accepts the offsets from this one on, which the target of a relay has. */
+        public Log from(long offset) {
+            return new Log(Math.min(startOffset, offset), highWatermark, leaderEpoch);
+        }
+
         public long clamp(long offset) {
             return Math.max(startOffset, Math.min(offset, highWatermark));
         }

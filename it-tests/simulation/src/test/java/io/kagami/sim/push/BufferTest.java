@@ -1,0 +1,111 @@
+package io.kagami.sim.push;
+
+import static io.kagami.sim.mirror.Operator.ok;
+import static io.kagami.sim.mirror.TargetWorld.TOPIC;
+import static io.kagami.sim.mirror.TargetWorld.refusal;
+import static io.kagami.sim.push.RelayWorld.COMMAND_MS;
+import static io.kagami.sim.push.RelayWorld.GROUP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.status.PushState;
+import io.kagami.protocol.status.StatusCode;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/** A node that only relays, and drops what the target has. */
+class BufferTest {
+    private static final int BUFFER_BYTES = 600_000;
+    private static final int BATCH_BYTES = 10_000;
+
+    private static void simulate(Consumer<RelayWorld> scenario) {
+        RelayWorld.simulate(1, Map.of("mirror.buffer.bytes", Integer.toString(BUFFER_BYTES)), world -> {
+            world.mirror.configs.put("fetch.response.max.bytes", "50000");
+            scenario.accept(world);
+        });
+    }
+
+    private static void fill(RelayWorld world) {
+        for (int batch = 0; batch < 2 * BUFFER_BYTES / BATCH_BYTES; batch++) {
+            world.source.logs(TOPIC).forEach(log -> log.appendLarge(BATCH_BYTES));
+        }
+    }
+
+    private static long bufferedBytes(RelayWorld world) {
+        return world.simulated.nodes().get(0).partitions().all().stream()
+                .filter(partition -> partition.topic().equals(TOPIC))
+                .mapToLong(partition -> partition.view().sizeInBytes())
+                .sum();
+    }
+
+    @Test
+    void aLargerTopicMovesWithItsStartEndAndLaggingGroups() {
+        simulate(world -> {
+            fill(world);
+            world.source.groups.commit(GROUP, TOPIC, 0, 2, -1);
+            world.startMirrors();
+            world.mirror.run(10_000);
+            assertThat(world.mirror.log(TOPIC, 0).end()).isLessThan(world.log(0).end);
+
+            ok(world.to.push(TOPIC));
+            world.awaitRelayed();
+            ok(world.from.drain(TOPIC, COMMAND_MS));
+            ok(world.to.handOver(TOPIC, COMMAND_MS));
+
+            assertThat(bufferedBytes(world)).isLessThan(BUFFER_BYTES / 4);
+            assertThat(RelayWorld.ends(world.next)).isEqualTo(RelayWorld.ends(world.source));
+            assertThat(world.next.logs(TOPIC)).allMatch(log -> log.start == 0);
+            assertThat(world.offsetOnNext()).isEqualTo(2);
+            assertThat(world.to.describe().pushes().get(0).desiredState()).isEqualTo(PushState.HANDED_OVER.name());
+            assertThat(world.to.receipts()).hasSize(1);
+        });
+    }
+
+    @Test
+    void theRelayContinuesAfterADrainAndAPowerFailure() {
+        simulate(world -> {
+            world.relay();
+            ok(world.from.drain(TOPIC, COMMAND_MS));
+            assertThat(refusal(world.from.stop(TOPIC))).containsExactly(StatusCode.NOT_ON_BUFFER);
+
+            fill(world);
+            world.poll(() -> world.next.log(TOPIC, 0).end > 40);
+            world.mirror.crash(true);
+
+            world.awaitRelayed();
+        });
+    }
+
+    @Test
+    void aTransactionThatExceedsTheBufferIsFetchedToItsEnd() {
+        simulate(world -> {
+            world.relay();
+            world.log(0).appendTransactional(901);
+            fill(world);
+            world.log(0).endTransaction(901, true);
+
+            world.awaitRelayed();
+        });
+    }
+
+    @Test
+    void droppedRecordsNeverBecomeHolesOfANewTopic() {
+        simulate(world -> {
+            fill(world);
+            world.relay();
+            ok(world.to.push(TOPIC, Permit.OFF));
+            world.next.delete(TOPIC);
+
+            assertThat(refusal(world.to.push(TOPIC))).isNotEmpty();
+            assertThat(world.next.topics).isEmpty();
+
+            ok(world.from.recover(TOPIC, Permit.RECOPY));
+            world.poll(() -> world.mirror.log(TOPIC, 0).start() == 0
+                    && world.mirror.log(TOPIC, 1).start() == 0);
+            world.mirror.run(5_000);
+            ok(world.to.push(TOPIC));
+            world.awaitRelayed();
+        });
+    }
+}

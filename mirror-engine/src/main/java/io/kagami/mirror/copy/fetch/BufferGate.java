@@ -1,0 +1,90 @@
+package io.kagami.mirror.copy.fetch;
+
+import io.kagami.mirror.LeaderContext;
+import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Keeps the logs of a buffer within {@code mirror.buffer.bytes}, apart from the responses in flight. A partition may have half of the free space,
+ * and a topic twice that space, so one whose push is stuck leaves room for the others. Used on the mirror's loop only.
+ */
+final class BufferGate {
+    private static final long CHECK_MS = 20;
+    private static final int PARTITIONS_PER_MS = 20;
+
+    /** The logs that are too small to be dropped take at most the buffer divided by this. */
+    private static final int IDLE_DIVISOR = 4;
+
+    private static final int PARTITIONS_MIN = 4;
+
+    private final LeaderContext mirror;
+    private final Collection<PartitionFetch> parts;
+    private final FetcherPool fetchers;
+    private MirrorExecutor.Cancel timer;
+
+    /** @param parts a live view */
+    BufferGate(LeaderContext mirror, Collection<PartitionFetch> parts, FetcherPool fetchers) {
+        this.mirror = mirror;
+        this.parts = parts;
+        this.fetchers = fetchers;
+    }
+
+    /** A log has grown, or a partition was added. */
+    void checkSoon() {
+        if (timer == null && mirror.isBuffer()) {
+            timer = mirror.executor().after(Math.max(CHECK_MS, parts.size() / PARTITIONS_PER_MS), this::check);
+        }
+    }
+
+    private void check() {
+        timer = null;
+        Map<PartitionFetch, Position> logs = new LinkedHashMap<>();
+        Map<String, Long> topics = new HashMap<>();
+        for (PartitionFetch part : parts) {
+            mirror.local().position(part.id()).ifPresent(log -> {
+                logs.put(part, log);
+                topics.merge(part.id().topic(), log.sizeInBytes(), Long::sum);
+            });
+        }
+        long bytesMax = mirror.options().bufferBytes();
+        long free =
+                bytesMax - topics.values().stream().mapToLong(Long::longValue).sum();
+        mirror.buffer().dropFrom(bytesMax / IDLE_DIVISOR / Math.max(PARTITIONS_MIN, parts.size()));
+        logs.forEach((part, log) -> {
+            boolean full = log.sizeInBytes() >= free / 2 || topics.get(part.id().topic()) >= 2 * free;
+            setWaiting(part, full && part.isWanted() && !mustContinue(part, log));
+        });
+    }
+
+    /** Nothing of a log that begins with an open transaction can be pushed before its marker is fetched. */
+    private boolean mustContinue(PartitionFetch part, Position log) {
+        long open = mirror.local().openTransaction(part.id());
+        return (open >= 0 && open <= log.startOffset()) || mirror.buffer().isNeeded(part.id(), log.endOffset());
+    }
+
+    /** A catch-up keeps a waiting partition, so that its ranges in flight are not fetched twice. */
+    private void setWaiting(PartitionFetch part, boolean waits) {
+        boolean changed = mirror.buffer().setWaiting(part.id(), waits);
+        if (waits) {
+            checkSoon();
+            if (part.isAssigned() && !part.isCatchingUp()) {
+                fetchers.detach(part);
+            }
+        } else if (changed && part.isAssigned()) {
+            part.fetcher().pumpSoon();
+        } else if (changed) {
+            fetchers.attach(part);
+        }
+    }
+
+    void close() {
+        if (timer != null) {
+            timer.cancel();
+        }
+        parts.forEach(part -> mirror.buffer().forget(part.id()));
+    }
+}
