@@ -1,4 +1,5 @@
 package io.kagami.cli;
+import io.kagami.cli.move.MoveCommand;
 
 import io.kagami.cli.admin.AdminCommands;
 import io.kagami.cli.bucket.BucketCommand;
@@ -73,6 +74,9 @@ public final class Shell implements Callable<Integer> {
                 .addSubcommand(new ServerOptions())
                 .addSubcommand(MirrorsCommand.commandLine(screen, clusters, List.of(arguments)));
         if (!hasChosenCommand(line, arguments)) {
+line.addSubcommand(new MoveCommand(screen, clusters));
+}
+if (!hasChosenCommand(line, arguments)) {
             AdminCommands.commandLines(screen, clusters, List.of(arguments)).forEach(line::addSubcommand);
         }
         if (!hasChosenCommand(line, arguments)) {

@@ -1,4 +1,6 @@
 package io.kagami.cli.demo;
+import io.kagami.cli.connection.MirrorLogin;
+
 
 import io.kagami.cli.connection.ClientConfig;
 import io.kagami.cli.file.FileReason;
@@ -115,7 +117,7 @@ public final class DemoCommand implements Callable<Integer> {
         if (home == null) {
             throw new DemoFailed("Cannot locate the Kagami distribution. Start the demo with bin/kagami demo.");
         }
-        SourceSecurity security = new SourceSecurity(StoreUpload.inline(
+        MirrorLogin security = new MirrorLogin(StoreUpload.inline(
                 ClientConfig.read(commandConfig, screen.err()).values()));
         screen.err().flush();
         Path data = directory();

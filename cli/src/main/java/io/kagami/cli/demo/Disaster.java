@@ -1,4 +1,6 @@
 package io.kagami.cli.demo;
+import io.kagami.cli.connection.MirrorLogin;
+
 
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
@@ -42,7 +44,7 @@ final class Disaster {
         this.steps = steps;
     }
 
-    void run(SourceSecurity security) {
+    void run(MirrorLogin security) {
         steps.begin("Starting a bank on the source");
         SourceWriter writer = new SourceWriter(source);
         Books.TOPICS.forEach(topic -> writer.create(topic, Bank.PARTITIONS, Map.of()));
@@ -64,7 +66,7 @@ final class Disaster {
         bank.book();
     }
 
-    private void mirror(Bank bank, SourceSecurity security) {
+    private void mirror(Bank bank, MirrorLogin security) {
         steps.begin("Mirroring the running bank");
         new MirrorRun(destination, mirror, screen, steps)
                 .start(kafka.bootstrap(), security, Map.of("failover.consistent", "true"));

@@ -1,4 +1,6 @@
 package io.kagami.cli.demo;
+import io.kagami.cli.connection.MirrorLogin;
+
 
 import io.kagami.cli.view.MirrorProgress;
 import io.kagami.cli.view.Screen;
@@ -43,7 +45,7 @@ final class MirrorRun {
         this.progress = new MirrorProgress(screen.unicode());
     }
 
-    void start(String source, SourceSecurity security, Map<String, String> others) {
+    void start(String source, MirrorLogin security, Map<String, String> others) {
         Map<String, String> config = new HashMap<>(security.mirrorConfig());
         config.putAll(others);
         config.put("bootstrap.servers", source);

@@ -31,7 +31,12 @@ public final class Offsets {
         return list(metadata, OffsetQuery.HIGH_WATERMARK);
     }
 
-    /** Partitions without a leader, or whose leader refuses, are absent. */
+    /** The end as a reader of committed records sees it: the last stable offset. */
+public Map<TopicPartition, Long> stableEnds(ClusterMetadata metadata) {
+return list(metadata, OffsetQuery.LAST_STABLE);
+}
+
+/** Partitions without a leader, or whose leader refuses, are absent. */
     private Map<TopicPartition, Long> list(ClusterMetadata metadata, OffsetQuery query) {
         Map<TopicPartition, Long> offsets = new HashMap<>();
         wire.callLeaders(leaders(metadata), partitions -> OffsetCalls.list(partitions, query, partition -> -1))

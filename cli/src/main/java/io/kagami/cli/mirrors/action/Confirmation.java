@@ -70,7 +70,7 @@ public final class Confirmation {
     }
 
     /** For a preview that has stated the consequence. */
-    static void ask(Screen screen, String question) {
+    public static void ask(Screen screen, String question) {
         PrintWriter terminal = screen.terminal().out();
         ExitHint.set(() -> terminal.println("\n" + DECLINED));
         String reply = screen.keyboard().readLine(TerminalText.escape(question) + " [y/N] ");

@@ -1,0 +1,180 @@
+package io.kagami.cli.move;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.function.Consumer;
+import java.util.TreeSet;
+import org.apache.kafka.common.protocol.ApiKeys;
+import io.kagami.protocol.acl.AclFilter;
+import java.util.Collection;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.apache.kafka.common.acl.AclOperation;
+import io.kagami.protocol.security.ClientName;
+import io.kagami.protocol.acl.AclResource;
+import java.util.List;
+import java.util.Map;
+import io.kagami.protocol.client.admin.SecurityCalls;
+import org.apache.kafka.common.protocol.Errors;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.acl.AclMessages;
+
+import io.kagami.protocol.acl.Acl;
+import io.kagami.cli.wire.Refused;
+import io.kagami.cli.wire.Wire;
+
+import io.kagami.protocol.client.admin.Result;
+import io.kagami.cli.move.Finding.Code;
+import io.kagami.cli.wire.Acls;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
+/** Compares the ACLs and SCRAM users of both clusters, and creates the missing ACLs on the target. */
+record AclCopy(Side source, Side target) {
+    private static final int ACLS_AT_ONCE = 1_000;
+
+    /** The source's ACLs for these topics that the target lacks. Empty unless they are to be copied. */
+    List<Acl> plan(Collection<String> topics, boolean copies, Consumer<Finding> refusals, Consumer<Finding> warnings) {
+        Result<AclMessages.Listing> from = list(source);
+        if (from.error() == Errors.SECURITY_DISABLED) {
+            return List.of();
+        }
+        Result<AclMessages.Listing> to = list(target);
+        Consumer<Finding> problems = copies ? refusals : warnings;
+        if (!from.ok()) {
+            problems.accept(Code.SOURCE_DENIES.of(null, "the source's ACLs cannot be listed, which needs DESCRIBE on its cluster"));
+            return List.of();
+        }
+        Set<Acl> missing = relevant(from.value().acls(), topics);
+        if (missing.isEmpty()) {
+            return List.of();
+        } else if (to.error() == Errors.SECURITY_DISABLED) {
+            problems.accept(Code.ACLS_MISSING.of(null, "the source has ACLs, but the target has no authorizer, so every client has full access there"));
+            return List.of();
+        } else if (!to.ok()) {
+            problems.accept(Code.TARGET_DENIES.of(null, "the target's ACLs cannot be listed, which needs DESCRIBE on its cluster"));
+            return List.of();
+        }
+        missing.removeAll(to.value().acls());
+        if (!missing.isEmpty() && !copies) {
+            warnings.accept(Code.ACLS_MISSING.of(
+                    null,
+                    "the target lacks " + missing.size() + " of the source's ACLs, such as " + missing.iterator().next() + ". To create them, add --acls"));
+            return List.of();
+        } else if (!missing.isEmpty() && !mayAlterCluster()) {
+            refusals.accept(Code.TARGET_DENIES.of(null, "the target denies ALTER on the cluster, which --acls needs. Allow that to the principal of --to-config"));
+        }
+        return List.copyOf(missing);
+    }
+
+    /**
+     * The ACLs that cover the topics, and what their principals have on groups and transactional IDs. Rights on the cluster administer the source, so
+     * only that to write idempotently moves.
+     */
+    static Set<Acl> relevant(Collection<Acl> all, Collection<String> topics) {
+        Set<Acl> relevant = all.stream()
+                .filter(acl -> acl.type() == AclResource.TOPIC && topics.stream().anyMatch(acl::covers))
+                .collect(Collectors.toCollection(TreeSet::new));
+        Set<String> principals = relevant.stream().map(Acl::principal).collect(Collectors.toSet());
+        all.stream()
+                .filter(acl -> acl.type() == AclResource.GROUP
+                        || acl.type() == AclResource.TRANSACTIONAL_ID
+                        || (acl.type() == AclResource.CLUSTER && acl.operation() == AclOperation.IDEMPOTENT_WRITE))
+                .filter(acl -> principals.contains(acl.principal()) || principals.contains(Acl.ANY_USER) || acl.principal().equals(Acl.ANY_USER))
+                .forEach(relevant::add);
+        return relevant;
+    }
+
+    private static Result<AclMessages.Listing> list(Side side) {
+        return side.wire().call(side.anyBroker(), SecurityCalls.describeAcls(AclFilter.ANY_TYPE));
+    }
+
+    /** Whether the cluster lists all its groups. */
+    static boolean mayDescribeCluster(Side side) {
+        return list(side).error() != Errors.CLUSTER_AUTHORIZATION_FAILED;
+    }
+
+    private boolean mayAlterCluster() {
+        int operations = target.wire()
+                .ask(
+                        target.anyBroker(),
+                        new DescribeClusterRequestData().setIncludeClusterAuthorizedOperations(true),
+                        reply -> ((DescribeClusterResponseData) reply.body()).clusterAuthorizedOperations());
+        return (operations & (1 << AclOperation.ALTER.code())) != 0;
+    }
+
+    /** Kafka neither returns nor accepts stored credentials, so they cannot move. */
+    Optional<Finding> missingUsers() {
+        if (!source.supports(ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS)) {
+            return Optional.empty();
+        }
+        Result<Map<String, List<String>>> from = source.wire().call(source.anyBroker(), SecurityCalls.scramUsers());
+        if (from.ok() && from.value().isEmpty()) {
+            return Optional.empty();
+        }
+        Result<Map<String, List<String>>> to = target.wire().call(target.anyBroker(), SecurityCalls.scramUsers());
+        if (!from.ok() || !to.ok()) {
+            return Optional.of(Code.USERS_MISSING.of(null, "the SCRAM users were not compared, which needs DESCRIBE on both clusters"));
+        }
+        List<String> missing = from.value().keySet().stream()
+                .filter(user -> !to.value().getOrDefault(user, List.of()).containsAll(from.value().get(user)))
+                .sorted()
+                .toList();
+        return missing.isEmpty()
+                ? Optional.empty()
+                : Optional.of(Code.USERS_MISSING.of(
+                        null, "the target lacks the SCRAM users " + Printable.list(missing, Printable::of, 50) + ". Passwords cannot be copied, so create them there"));
+    }
+
+    /**
+     * Those of the pending ACLs that may exist now.
+     *
+     * @param copying the topics that nobody else may write to yet
+     * @param isOwn whether a principal may be that of the move, which a DENY must not stop
+     */
+    static List<Acl> due(Set<Acl> pending, Collection<String> copying, Collection<String> finished, Predicate<String> isOwn) {
+        Predicate<Acl> concernsCopy = acl -> acl.type() == AclResource.TOPIC ? copying.stream().anyMatch(acl::covers) : !copying.isEmpty();
+        List<Acl> heldDenies = pending.stream().filter(acl -> acl.denies() && isOwn.test(acl.principal()) && concernsCopy.test(acl)).toList();
+        Set<Acl> due = new TreeSet<>();
+        for (Acl acl : pending) {
+            boolean held = heldDenies.contains(acl)
+                    || heldDenies.stream().anyMatch(deny -> deny.restricts(acl))
+                    || (!acl.denies() && acl.isTopicWrite() && concernsCopy.test(acl));
+            if (acl.type() != AclResource.TOPIC) {
+                // The first applications need their groups and transactional IDs.
+                if (!finished.isEmpty() || !(held || (!acl.denies() && acl.isTransactionalWrite()))) {
+                    due.add(acl);
+                }
+            } else if (held) {
+                finished.stream().filter(acl::covers).map(acl::narrowedTo).forEach(due::add);
+            } else {
+                due.add(acl);
+            }
+        }
+        return List.copyOf(due);
+    }
+
+    /** Creates the ACLs that are due, and returns when every broker has them. */
+    void create(Set<Acl> pending, Collection<String> copying, Collection<String> finished) {
+        Optional<ClientName> own = target.wire().client().name();
+        List<Acl> due = due(
+                pending,
+                copying,
+                finished,
+                principal -> principal.equals(Acl.ANY_USER) || own.map(name -> name.matches(principal.replaceFirst("^User:", ""))).orElse(true));
+        for (boolean denies : List.of(true, false)) {
+            List<Acl> acls = due.stream().filter(acl -> acl.denies() == denies).toList();
+            TopicSurvey.slices(acls, ACLS_AT_ONCE).forEach(slice -> new Acls(target.wire()).create(slice));
+            if (!acls.isEmpty() && !Pauses.until(30_000, () -> isEverywhere(acls))) {
+                throw new Refused("Not all brokers of the target have the new ACLs yet. Run the same command again.");
+            }
+        }
+        due.forEach(pending::remove);
+    }
+
+    private boolean isEverywhere(List<Acl> acls) {
+        Wire wire = target.wire();
+        return target.metadata(List.of()).nodes().keySet().stream()
+                .allMatch(broker -> wire.value(wire.call(broker, SecurityCalls.describeAcls(AclFilter.ANY_TYPE)), "Cannot list the ACLs")
+                        .acls()
+                        .containsAll(acls));
+    }
+}

@@ -1,0 +1,113 @@
+package io.kagami.cli.move;
+import io.kagami.cli.view.TopicNotes;
+import java.util.Collection;
+import java.util.Set;
+import java.util.ArrayList;
+import java.util.Optional;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.client.admin.TopicCalls;
+import java.util.Map;
+import java.util.HashMap;
+import io.kagami.protocol.client.ClusterMetadata;
+import java.util.List;
+
+import io.kagami.cli.wire.Wire;
+
+import io.kagami.cli.move.Finding.Code;
+import io.kagami.cli.move.MoveState.Stage;
+import io.kagami.protocol.client.admin.TopicCalls.NewTopic;
+import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+/** Begins the push of topics: those of the accepted plan, and later those that are new or starting over. A topic that is refused is tried again. */
+final class Admission {
+    private static final long RETRY_MS = 3_000;
+    private static final int CREATE_MS = 30_000;
+
+    /** A refusal can be temporary, as while a topic is being created. */
+    private static final int ATTEMPTS_MIN = 3;
+
+    private record Refusal(List<Finding> findings, int attempts, long atMs) {}
+
+    private final MoveContext move;
+    private final Map<String, Refusal> refusals = new HashMap<>();
+
+    Admission(MoveContext move) {
+        this.move = move;
+    }
+
+    /** Those whose next attempt is due. */
+    List<String> due(Collection<String> waiting) {
+        refusals.keySet().retainAll(Set.copyOf(waiting));
+        return waiting.stream()
+                .filter(name -> !refusals.containsKey(name)
+                        || Pauses.nowMs() - refusals.get(name).atMs() >= RETRY_MS * Math.min(10, refusals.get(name).attempts()) / ATTEMPTS_MIN)
+                .toList();
+    }
+
+    /** Empty unless the refusal has lasted. */
+    List<Finding> refusal(String topic) {
+        Refusal refusal = refusals.get(topic);
+        return refusal != null && refusal.attempts() >= ATTEMPTS_MIN ? refusal.findings() : List.of();
+    }
+
+    /** @param metadata of those of the topics that the source has */
+    void join(List<String> names, ClusterMetadata metadata, GroupReader.Listing groups) {
+        MoveState state = move.state();
+        names.stream()
+                .filter(name -> !metadata.topics().containsKey(name))
+                .forEach(name -> refuse(List.of(name), List.of(Wording.of(name, StatusCode.TOPIC_DELETED.of()))));
+        Set<String> present = metadata.topics().keySet();
+        if (present.isEmpty()) {
+            return;
+        }
+        Plan plan = move.planner().plan(metadata, groups, present, state.copiesAcls(), false);
+        // The warnings about the whole move were printed with its plan.
+        move.warn(plan.warnings().stream().filter(warning -> warning.topic() != null).toList());
+        refuse(present, plan.refusals());
+        List<String> added = plan.admitted().stream().filter(name -> !state.topics().containsKey(name)).toList();
+        if (!added.isEmpty()) {
+            move.screen().say("New on the source, and now part of the move: " + TopicNotes.names(added));
+        }
+        if (!plan.admitted().isEmpty()) {
+            move.accept(plan, state.selection(), state.copiesAcls());
+            begin(plan);
+        }
+    }
+
+    /** The plan must be stored. */
+    void begin(Plan plan) {
+        move.createAcls(List.of());
+        List<Finding> failures = new ArrayList<>();
+        plan.creations().forEach(topic -> create(topic).ifPresent(failures::add));
+        List<String> names = new ArrayList<>(plan.admitted());
+        failures.forEach(failure -> names.remove(failure.topic()));
+        int brokers = move.target().metadata(List.of()).nodes().size();
+        plan.creations().stream()
+                .filter(topic -> names.contains(topic.name()))
+                .forEach(topic -> Pauses.until(CREATE_MS, () -> move.target().brokersWith(topic.name()) >= brokers));
+        MirrorResponse response = move.relay().push(names);
+        failures.addAll(Finding.failures(response, names));
+        refuse(plan.admitted(), failures);
+    }
+
+    private Optional<Finding> create(NewTopic topic) {
+        Side target = move.target();
+        Result<TopicCalls.Created> result =
+                target.wire().call(target.metadata(List.of()).controllerId(), TopicCalls.create(topic, false, CREATE_MS));
+        return result.ok()
+                ? Optional.empty()
+                : Optional.of(Code.ERROR.of(topic.name(), "the target has not created the topic: " + Wire.sentence(result.errorCode(), result.message())));
+    }
+
+    private void refuse(Collection<String> names, List<Finding> findings) {
+        for (String name : names) {
+            List<Finding> own = findings.stream()
+                    .filter(finding -> finding.topic() == null || finding.topic().equals(name))
+                    .map(finding -> new Finding(finding.code(), name, finding.text(), finding.fix()))
+                    .toList();
+            if (!own.isEmpty()) {
+                refusals.put(name, new Refusal(own, refusals.containsKey(name) ? refusals.get(name).attempts() + 1 : 1, Pauses.nowMs()));
+            }
+        }
+    }
+}

@@ -1,0 +1,280 @@
+package io.kagami.cli.move;
+import java.util.Objects;
+import java.util.HashSet;
+import java.util.Optional;
+import io.kagami.protocol.status.StatusCode;
+import java.util.stream.Collectors;
+import java.util.TreeSet;
+import io.kagami.protocol.status.Notice;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.TreeMap;
+import java.util.List;
+import java.util.ArrayList;
+import java.util.stream.Stream;
+import java.util.Map;
+import io.kagami.protocol.client.ClusterMetadata;
+import java.util.concurrent.CompletableFuture;
+
+import io.kagami.protocol.command.Times;
+import io.kagami.cli.wire.Refused;
+
+import io.kagami.cli.move.Finding.Code;
+import io.kagami.cli.move.Finding.Fix;
+import io.kagami.cli.move.MoveState.Stage;
+import io.kagami.cli.move.Outcome.State;
+import io.kagami.cli.move.Outcome.Users;
+/** Follows the copy until it has caught up, and then until the applications have stopped and the topics are finished. */
+final class Copy {
+    private static final long TICK_MS = 100;
+
+    /** Readings of a large move take long, and must leave most of the time to the copy. */
+    private static final int PAUSE_PER_READING = 4;
+
+    private final MoveContext move;
+    private final MoveState state;
+    private final MoveRequest request;
+    private final Predicate<String> scope;
+    private final SourceReader source;
+    private final Admission admission;
+    private final Finish finish;
+    private final Set<Finding> reported = new HashSet<>();
+    private final Set<String> everCaughtUp = new HashSet<>();
+    private final List<Finding> lasting = new ArrayList<>();
+    private Progress progress;
+    private Plan plan;
+    private boolean finishing;
+
+    /** Completes when the operator has asked to finish. Null until the prompt. */
+    private CompletableFuture<Boolean> reply;
+
+    /** Since when the command only waits for the applications, or null. */
+    private Long waitingSinceMs;
+
+    /** Why the last round or the last attempt to finish has failed. */
+    private List<Finding> setbacks = List.of();
+
+    /** @param scope the topics that the command waits for */
+    Copy(MoveContext move, MoveRequest request, Predicate<String> scope) {
+        this.move = move;
+        this.state = move.state();
+        this.request = request;
+        this.scope = scope;
+        this.source = new SourceReader(move.source());
+        this.admission = new Admission(move);
+        this.finish = new Finish(move, source, request.force());
+        this.finishing = request.finish();
+    }
+
+    /** The first reading, from which the source's idle time counts. */
+    GroupReader.Listing observe(ClusterMetadata metadata) {
+        source.readEnds(metadata);
+        return source.readGroups();
+    }
+
+    /** @param accepted null if the command continues without a plan */
+    Outcome run(Plan accepted) {
+        plan = accepted;
+        if (plan == null) {
+            readBeforeTheNode();
+        } else {
+            move.screen().status("Preparing the target");
+            admission.begin(plan);
+        }
+        lasting.addAll(new StartOver(move).complete());
+        Map<String, Relay.Topic> topics = move.relay().topics();
+        move.relay().retry(topics.keySet().stream().filter(name -> !topics.get(name).failures().isEmpty()).toList());
+        move.createAcls(List.of());
+        progress = new Progress(Pauses.nowMs());
+        while (true) {
+            long beganMs = Pauses.nowMs();
+            Optional<Outcome> outcome = attemptRound();
+            if (outcome.isPresent()) {
+                return outcome.get();
+            }
+            Pauses.pause(Math.max(TICK_MS, Math.min(500, (Pauses.nowMs() - beganMs) * PAUSE_PER_READING)));
+        }
+    }
+
+    /** The source's idle time then overlaps the start of the node. A failure shows again in the first round. */
+    private void readBeforeTheNode() {
+        try {
+            observe(move.source().existing(state.topicsIn(Stage.COPYING)));
+        } catch (Refused e) {
+            setbacks = List.of(Code.ERROR.of(null, e.getMessage()));
+        }
+    }
+
+    /** An outage of either cluster is waited for. */
+    private Optional<Outcome> attemptRound() {
+        try {
+            return round();
+        } catch (Refused e) {
+            setbacks = List.of(Code.ERROR.of(null, e.getMessage()));
+            move.screen().status("Retrying: " + e.getMessage());
+            return isOverdue() ? Optional.of(failed(setbacks)) : Optional.empty();
+        }
+    }
+
+    private Optional<Outcome> round() {
+        Predicate<String> selected = request.filters().apply(state.selection());
+        source.refresh(name -> selected.test(name) || state.topics().containsKey(name), finishing && waitingSinceMs != null);
+        Set<String> open = new TreeSet<>(state.topicsIn(Stage.COPYING));
+        source.topics().stream().filter(name -> selected.test(name) && !state.topics().containsKey(name)).forEach(open::add);
+        Map<String, Relay.Topic> topics = admit(open);
+        Progress.Reading reading = progress.update(topics, source.watch().stableEnds(open), this::bytesPerOffset, Pauses.nowMs());
+        List<Finding> failures = failures(topics);
+        Set<String> failed = failures.stream().map(Finding::topic).collect(Collectors.toSet());
+        move.screen().warn(failures.stream().filter(reported::add).toList());
+        prefer(open, failed);
+
+        List<String> wanted = open.stream().filter(scope).toList();
+        List<String> active = wanted.stream().filter(name -> !failed.contains(name) && !topics.get(name).isHandedOver()).toList();
+        List<Finding> fatal = failures.stream().filter(failure -> scope.test(failure.topic())).toList();
+        if (!active.stream().allMatch(progress::hasCaughtUp)) {
+            waitingSinceMs = null;
+            List<Finding> delays = delays(topics, active);
+            move.screen().copying(open.size(), reading, delays);
+            return isOverdue() ? Optional.of(failed(stall(fatal, delays))) : Optional.empty();
+        } else if (!fatal.isEmpty() && (finishing || active.isEmpty() || !move.screen().mayPrompt())) {
+            return Optional.of(failed(fatal));
+        } else if (active.isEmpty()) {
+            return Optional.of(conclude(wanted));
+        }
+        if (waitingSinceMs == null) {
+            waitingSinceMs = Pauses.nowMs();
+        }
+        return finishing ? awaitApplications(wanted, active) : awaitOperator(wanted);
+    }
+
+    /** Returns the state of each open topic. */
+    private Map<String, Relay.Topic> admit(Set<String> open) {
+        Map<String, Relay.Topic> all = move.relay().topics();
+        List<String> due = admission.due(open.stream().filter(name -> !all.getOrDefault(name, Relay.Topic.ABSENT).isPushed()).toList());
+        if (!due.isEmpty()) {
+            admission.join(due, move.source().existing(due), source.readGroups());
+        }
+        Map<String, Relay.Topic> topics = new TreeMap<>();
+        open.forEach(name -> topics.put(name, all.getOrDefault(name, Relay.Topic.ABSENT)));
+        return topics;
+    }
+
+    private double bytesPerOffset(String topic) {
+        return state.topics().containsKey(topic) ? state.topics().get(topic).bytesPerOffset() : MoveState.BYTES_PER_OFFSET;
+    }
+
+    private List<Finding> failures(Map<String, Relay.Topic> topics) {
+        List<Finding> failures = new ArrayList<>(lasting);
+        topics.forEach((name, topic) -> {
+            failures.addAll(admission.refusal(name));
+            if (!topic.isHandedOver()) {
+                topic.failures().stream().limit(1).forEach(failure -> failures.add(Wording.of(name, failure)));
+            }
+            for (Notice note : topic.delays()) {
+                if (note.is(StatusCode.COMPACTION_GAP)) {
+                    failures.add(Wording.of(name, note));
+                } else if (note.is(StatusCode.RETENTION_GAP)) {
+                    move.warn(List.of(Wording.of(name, note)));
+                }
+            }
+        });
+        return failures.stream().distinct().toList();
+    }
+
+    private List<Finding> delays(Map<String, Relay.Topic> topics, List<String> names) {
+        return names.stream()
+                .filter(name -> !progress.hasCaughtUp(name))
+                .flatMap(name -> topics.get(name).delays().stream()
+                        .filter(note -> Stream.of(StatusCode.RETENTION_GAP, StatusCode.PUSH_SKIPPED, StatusCode.PUSH_OPEN_TRANSACTION).noneMatch(note::is))
+                        .limit(1)
+                        .map(note -> Wording.of(name, note)))
+                .limit(3)
+                .toList();
+    }
+
+    /** A threatened topic goes first until it has caught up once. A failed one must not hold back the others. */
+    private void prefer(Set<String> open, Set<String> failed) {
+        open.stream().filter(progress::hasCaughtUp).forEach(everCaughtUp::add);
+        List<String> lagging = open.stream().filter(name -> !failed.contains(name) && !everCaughtUp.contains(name)).toList();
+        List<String> urgent = lagging.stream()
+                .filter(name -> state.topics().containsKey(name) && state.topics().get(name).urgent())
+                .toList();
+        move.relay().prefer(urgent.size() == lagging.size() ? List.of() : urgent);
+    }
+
+    private Optional<Outcome> awaitOperator(List<String> wanted) {
+        if (!move.screen().mayPrompt()) {
+            source.readAll();
+            return Optional.of(move.outcome(State.CAUGHT_UP, wanted, plan, source.users(wanted, true), List.of()));
+        }
+        source.refreshGroups(false);
+        if (reply == null) {
+            reply = move.screen().awaitFinish();
+        }
+        move.screen().caughtUp(wanted.size(), source.users(wanted, true));
+        if (reply.isDone() && !reply.join()) {
+            return Optional.of(move.outcome(State.CAUGHT_UP, wanted, plan, source.users(wanted, true), List.of()));
+        }
+        finishing = reply.isDone();
+        waitingSinceMs = Pauses.nowMs();
+        return Optional.empty();
+    }
+
+    private Optional<Outcome> awaitApplications(List<String> wanted, List<String> active) {
+        GroupReader.Listing groups = source.refreshGroups(true);
+        if (!groups.denied().isEmpty()) {
+            return Optional.of(failed(List.of(Planner.deniedGroups(groups))));
+        }
+        Users users = source.users(active, !request.force());
+        move.screen().awaiting(users);
+        if (users.isEmpty()) {
+            Finish.Attempt attempt = finish.attempt(active);
+            if (attempt.isDone()) {
+                return Optional.of(conclude(wanted));
+            } else if (attempt.isRefused()) {
+                return Optional.of(failed(attempt.failures()));
+            }
+            setbacks = attempt.failures().isEmpty() ? setbacks : attempt.failures();
+        }
+        if (!isOverdue()) {
+            return Optional.empty();
+        }
+        Finding inUse = Code.SOURCE_IN_USE.of(null, "applications still use the source after " + Times.duration(request.timeoutMs()));
+        return Optional.of(move.outcome(State.FAILED, wanted, plan, users, users.isEmpty() ? stall(List.of(), List.of()) : List.of(inUse)));
+    }
+
+    /** @param handedOver the open topics, which are all handed over */
+    private Outcome conclude(List<String> handedOver) {
+        List<Finding> failures = new ArrayList<>(finish.confirm(handedOver, state.topicsIn(Stage.FINISHED).stream().filter(scope).toList()));
+        List<String> finished = state.topicsIn(Stage.FINISHED).stream().filter(scope).toList();
+        List<String> abandoned = state.topicsIn(Stage.ABANDONED).stream().filter(scope).toList();
+        // An abandoned topic fails only a command that names it, or that has no other.
+        abandoned.stream()
+                .map(name -> Code.ABANDONED.of(name, "its move was abandoned, so its applications must stay on the source", Fix.START_OVER))
+                .forEach(finding -> {
+                    if (finished.isEmpty() || request.selection().names().contains(finding.topic())) {
+                        failures.add(finding);
+                    } else {
+                        move.warn(List.of(finding));
+                    }
+                });
+        if (failures.isEmpty() && finished.isEmpty()) {
+            failures.add(Code.NO_TOPIC.of(null, "no topic of the move matches --topics"));
+        }
+        return failures.isEmpty() ? move.outcome(State.FINISHED, finished, plan, Users.NONE, List.of()) : failed(failures);
+    }
+
+    private boolean isOverdue() {
+        return Pauses.nowMs() - (waitingSinceMs == null ? progress.advancedAtMs() : waitingSinceMs) > request.timeoutMs();
+    }
+
+    private List<Finding> stall(List<Finding> failures, List<Finding> delays) {
+        Finding stalled = Code.NO_PROGRESS.of(null, "there was no progress for " + Times.duration(request.timeoutMs()));
+        return Stream.of(List.of(stalled), failures, delays, setbacks).flatMap(List::stream).toList();
+    }
+
+    private Outcome failed(List<Finding> failures) {
+        List<String> topics = failures.stream().map(Finding::topic).filter(Objects::nonNull).distinct().toList();
+        return move.outcome(State.FAILED, topics, plan, Users.NONE, failures);
+    }
+}

@@ -1,0 +1,191 @@
+package io.kagami.cli.move;
+import org.apache.kafka.common.TopicPartition;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.ArrayList;
+import java.util.stream.Stream;
+import io.kagami.protocol.status.StatusCode;
+import java.util.Map;
+import java.util.HashMap;
+import io.kagami.protocol.Printable;
+import java.util.TreeMap;
+import java.util.List;
+
+import io.kagami.cli.wire.Refused;
+
+import io.kagami.cli.move.Finding.Code;
+import io.kagami.cli.move.Finding.Fix;
+import io.kagami.cli.move.MoveState.Stage;
+import java.util.function.ToLongBiFunction;
+import io.kagami.cli.wire.Offsets;
+import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+/** Hands idle topics over to the target, and then checks on both clusters that nothing was left behind. */
+final class Finish {
+    /** A drain that has to wait means that the source is in use again, which the next round shows. */
+    private static final long DRAIN_MS = 15_000;
+
+    private static final long HANDOVER_MS = 60_000;
+
+    /** These leave the copy running, and may pass. */
+    private static final Set<StatusCode> TEMPORARY = EnumSet.of(
+            StatusCode.NOT_HANDED_OVER,
+            StatusCode.HANDOVER_LAG,
+            StatusCode.HANDOVER_CANCELLED,
+            StatusCode.HANDOVER_RUNNING,
+            StatusCode.HANDOVER_PENDING,
+            StatusCode.HANDOVER_AWAITS_TOPIC,
+            StatusCode.PUSH_STARTING,
+            StatusCode.SUPERSEDED);
+
+    /** @param isRefused whether the operator must act */
+    record Attempt(boolean isDone, boolean isRefused, List<Finding> failures) {
+        static Attempt later(List<Finding> failures) {
+            return new Attempt(false, false, failures);
+        }
+    }
+
+    /** What applications change. */
+    private record Positions(Map<TopicPartition, Long> ends, Map<String, Map<TopicPartition, Long>> offsets) {}
+
+    private final MoveContext move;
+    private final SourceReader source;
+    private final boolean force;
+
+    /** As they were before the last successful drain, or null. */
+    private Positions drained;
+
+    /** The topics that this command has handed over. */
+    private final Set<String> own = new HashSet<>();
+
+    Finish(MoveContext move, SourceReader source, boolean force) {
+        this.move = move;
+        this.source = source;
+        this.force = force;
+    }
+
+    /** For topics without known users. The drain runs while their idle time passes. */
+    Attempt attempt(List<String> topics) {
+        Positions before = positions(topics);
+        if (!before.equals(drained)) {
+            List<Finding> failures = Finding.failures(move.relay().drain(topics, DRAIN_MS), topics);
+            drained = failures.isEmpty() ? before : null;
+            return Attempt.later(failures);
+        }
+        if (!source.watch().isIdle(topics, !force)) {
+            return Attempt.later(List.of());
+        }
+        Set<String> known = source.topics();
+        source.readAll();
+        if (!positions(topics).equals(drained) || !source.watch().isIdle(topics, !force) || !known.containsAll(source.topics())) {
+            return Attempt.later(List.of());
+        }
+        move.screen().status("Comparing the rest, and setting the group offsets and configs");
+        MirrorResponse response = move.relay().handOver(topics, HANDOVER_MS, force);
+        List<Finding> failures = Finding.failures(response, topics);
+        if (failures.isEmpty()) {
+            own.addAll(topics);
+            move.warn(Finding.warnings(response));
+            return new Attempt(true, false, List.of());
+        }
+        drained = null;
+        List<Finding> lasting = failures.stream().filter(failure -> TEMPORARY.stream().noneMatch(failure::is)).toList();
+        return lasting.isEmpty() ? Attempt.later(failures) : new Attempt(false, true, lasting);
+    }
+
+    private Positions positions(List<String> topics) {
+        return new Positions(source.watch().ends(topics), offsets(source.watch().groups(), topics));
+    }
+
+    private static Map<String, Map<TopicPartition, Long>> offsets(GroupReader.Listing listing, List<String> topics) {
+        Map<String, Map<TopicPartition, Long>> offsets = new TreeMap<>();
+        listing.within(topics).forEach((name, group) -> offsets.put(name, group.offsets()));
+        offsets.values().removeIf(Map::isEmpty);
+        return offsets;
+    }
+
+    /**
+     * Stores the handed-over topics as finished, unless the source has changed since.
+     *
+     * @param earlier finished topics, of which only the source's end offsets are checked again
+     */
+    List<Finding> confirm(List<String> handedOver, List<String> earlier) {
+        source.readAll();
+        Map<String, Receipt> receipts = move.relay().receipts();
+        List<Finding> failures = new ArrayList<>();
+        for (String topic : Stream.concat(handedOver.stream(), earlier.stream()).toList()) {
+            Map<TopicPartition, Long> ends = source.watch().ends(List.of(topic));
+            if (!receipts.containsKey(topic) || (ends.isEmpty() && source.topics().contains(topic))) {
+                throw new Refused("The end offsets of " + topic + " are not confirmed yet.");
+            }
+            long late = excess(receipts.get(topic), ends);
+            if (late > 0) {
+                failures.add(Code.SOURCE_CHANGED.of(
+                        topic,
+                        "the source has received records since the topic was handed to the target, which lacks them (offsets: " + late
+                                + "). Stop the producers on the source. Then send those records again, or copy the topic anew",
+                        Fix.START_OVER));
+            }
+        }
+        if (!handedOver.isEmpty()) {
+            failures.addAll(compareGroups(handedOver));
+        }
+        if (failures.isEmpty() && !handedOver.isEmpty()) {
+            move.createAcls(handedOver);
+            move.setStage(handedOver, Stage.FINISHED);
+        }
+        move.stopFetching(Stream.concat(handedOver.stream(), earlier.stream()).toList());
+        return failures;
+    }
+
+    /** The offsets of the receipt's topic that lie beyond it. */
+    static long excess(Receipt receipt, Map<TopicPartition, Long> ends) {
+        Map<Integer, Long> confirmed = new HashMap<>();
+        receipt.partitions().forEach(partition -> confirmed.put(partition.partition(), partition.endOffset()));
+        return ends.entrySet().stream()
+                .filter(end -> end.getKey().topic().equals(receipt.topic()))
+                .mapToLong(end -> Math.max(0, end.getValue() - confirmed.getOrDefault(end.getKey().partition(), 0L)))
+                .sum();
+    }
+
+    /** Only a later command with {@code --force} accepts a difference, so that the operator has seen it. */
+    private List<Finding> compareGroups(List<String> topics) {
+        Map<String, Map<TopicPartition, Long>> expected = offsets(source.watch().groups(), topics);
+        if (expected.isEmpty()) {
+            return List.of();
+        }
+        Map<String, Map<TopicPartition, Long>> found = offsets(GroupReader.read(move.target().wire(), expected::containsKey), topics);
+        Map<TopicPartition, Long> starts = new Offsets(move.source().wire()).starts(move.source().existing(topics));
+        List<String> different = differences(expected, found, starts, source.watch().ends(topics));
+        if (different.isEmpty()) {
+            return List.of();
+        }
+        String groups = "the groups " + Printable.list(different, Printable::of, 10) + " have other offsets on the source than on the target";
+        if (force && own.isEmpty()) {
+            move.warn(List.of(Code.OFFSETS_DIFFER.of(null, groups + ", so they may repeat or skip records")));
+            return List.of();
+        }
+        return List.of(Code.OFFSETS_DIFFER.of(
+                null,
+                groups + ". Stop their consumers on both clusters. Then set the source's offsets on the target, and repeat the command; or accept the target's",
+                Fix.FORCE));
+    }
+
+    /** An offset outside the log may have been moved to its nearer end. */
+    static List<String> differences(
+            Map<String, Map<TopicPartition, Long>> expected,
+            Map<String, Map<TopicPartition, Long>> found,
+            Map<TopicPartition, Long> starts,
+            Map<TopicPartition, Long> ends) {
+        ToLongBiFunction<TopicPartition, Long> within = (partition, offset) ->
+                Math.max(starts.getOrDefault(partition, 0L), Math.min(offset, ends.getOrDefault(partition, offset)));
+        return expected.keySet().stream()
+                .filter(group -> expected.get(group).entrySet().stream().anyMatch(offset -> {
+                    Long other = found.getOrDefault(group, Map.of()).get(offset.getKey());
+                    return other == null || within.applyAsLong(offset.getKey(), other) != within.applyAsLong(offset.getKey(), offset.getValue());
+                }))
+                .sorted()
+                .toList();
+    }
+}

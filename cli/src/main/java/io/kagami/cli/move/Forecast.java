@@ -1,0 +1,84 @@
+package io.kagami.cli.move;
+import java.util.ArrayList;
+import io.kagami.protocol.status.PushCost;
+import java.util.List;
+
+
+import io.kagami.cli.move.Finding.Code;
+/** What the copy of some topics will take, and which of them the source's retention threatens. */
+record Forecast(List<SourceTopic> topics, long nowMs) {
+    /** The plan cannot measure the link without writing to the target. */
+    static final long BYTES_PER_SECOND = 100_000_000;
+
+    /** Kafka applies its retention every five minutes by default. */
+    private static final long RETENTION_DELAY_MS = 150_000;
+
+    private static final long URGENT_MARGIN_MS = 3_600_000;
+
+    static PushCost cost(SourceTopic topic) {
+        return topic.partitions().stream().map(sample -> sample.cost(topic.hasPolicy("compact"))).reduce(PushCost.NONE, PushCost::plus);
+    }
+
+    PushCost cost() {
+        return topics.stream().map(Forecast::cost).reduce(PushCost.NONE, PushCost::plus);
+    }
+
+    long durationMs() {
+        return durationMs(cost());
+    }
+
+    private static long durationMs(PushCost cost) {
+        return cost.bytes() / (BYTES_PER_SECOND / 1000) + unusedOffsetsMs(cost);
+    }
+
+    /** The time in which the target fills the offsets that have no record. */
+    static long unusedOffsetsMs(PushCost cost) {
+        return Math.round(1000 * (Double.parseDouble(cost.holeSeconds()) + cost.leading() / 3_500_000.0));
+    }
+
+    static long unusedOffsetsBytes(PushCost cost) {
+        return Math.round(1e6 * Double.parseDouble(cost.holeMegabytes()) + 0.59 * cost.leading());
+    }
+
+    /** Those whose oldest records may expire before everything is copied. */
+    List<SourceTopic> urgent() {
+        long limitMs = 2 * durationMs() + URGENT_MARGIN_MS;
+        return topics.stream()
+                .filter(topic -> topic.partitions().stream().anyMatch(log -> slackMs(topic, log) < limitMs))
+                .toList();
+    }
+
+    /** The time until the source may delete the partition's first record. */
+    private long slackMs(SourceTopic topic, LogSample log) {
+        if (log.offsets() == 0) {
+            return Long.MAX_VALUE;
+        }
+        long bytes = topic.limit("retention.bytes");
+        long ms = topic.limit("retention.ms");
+        // The log is assumed to keep growing at its average rate.
+        double bySize = bytes < 0 ? Double.MAX_VALUE : (double) ageMs(log) * (bytes - log.bytes()) / Math.max(1, log.bytes());
+        double byTime = ms < 0 ? Double.MAX_VALUE : (double) ms - ageMs(log);
+        return (long) Math.max(0, Math.min(bySize, byTime));
+    }
+
+    private long ageMs(LogSample log) {
+        return log.oldestMs() < 0 ? 0 : Math.max(0, nowMs - log.oldestMs());
+    }
+
+    /** Retention wins if it reaches the first record before the copy begins, or the last one before the copy ends. */
+    List<Finding> warnings() {
+        List<SourceTopic> urgent = urgent();
+        long urgentMs = new Forecast(urgent, nowMs).durationMs();
+        List<Finding> warnings = new ArrayList<>();
+        for (SourceTopic topic : urgent) {
+            long beginMs = unusedOffsetsMs(PushCost.NONE.withLeading(cost(topic).leading()));
+            if (topic.partitions().stream()
+                    .anyMatch(log -> Math.max(beginMs, urgentMs - ageMs(log)) - RETENTION_DELAY_MS > slackMs(topic, log))) {
+                warnings.add(Code.RETENTION_MAY_WIN.of(
+                        topic.name(),
+                        "the source's retention will probably delete records before they are copied. To keep them, raise it there until the move has finished"));
+            }
+        }
+        return warnings;
+    }
+}

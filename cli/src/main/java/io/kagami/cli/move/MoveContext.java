@@ -1,0 +1,129 @@
+package io.kagami.cli.move;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.Collection;
+import java.util.Set;
+import java.util.Map;
+import java.util.LinkedHashSet;
+import java.util.function.Supplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.List;
+
+
+import io.kagami.cli.move.MoveState.Stage;
+import io.kagami.protocol.ledger.Receipt;
+/** What the steps of one command share, and the changes to the stored state. */
+final class MoveContext {
+    private final Side source;
+    private final Side target;
+    private final MoveDirectory directory;
+    private final MoveState state;
+    private final Supplier<Relay> relay;
+    private final MoveScreen screen;
+    private final Set<Finding> warnings = new LinkedHashSet<>();
+
+    MoveContext(Side source, Side target, MoveDirectory directory, MoveState state, Supplier<Relay> relay, MoveScreen screen) {
+        this.source = source;
+        this.target = target;
+        this.directory = directory;
+        this.state = state;
+        this.relay = relay;
+        this.screen = screen;
+    }
+
+    Side source() {
+        return source;
+    }
+
+    Side target() {
+        return target;
+    }
+
+    MoveDirectory directory() {
+        return directory;
+    }
+
+    MoveState state() {
+        return state;
+    }
+
+    /** The first call waits for the node. */
+    Relay relay() {
+        return relay.get();
+    }
+
+    MoveScreen screen() {
+        return screen;
+    }
+
+    Planner planner() {
+        return new Planner(source, target, relay);
+    }
+
+    /** Those that have been printed. */
+    Set<Finding> warnings() {
+        return warnings;
+    }
+
+    /** Prints each warning once. */
+    void warn(Collection<Finding> found) {
+        screen.warn(found.stream().filter(warnings::add).toList());
+    }
+
+    void define(Selection selection, boolean copiesAcls) {
+        state.define(source.cluster(), target.cluster(), selection, copiesAcls);
+        directory.write(state);
+    }
+
+    /** Stores the plan's topics. Nothing is written to the target for a topic that is not stored. */
+    void accept(Plan plan, Selection selection, boolean copiesAcls) {
+        Set<String> admitted = Set.copyOf(plan.admitted());
+        Set<String> urgent = plan.forecast().urgent().stream().map(SourceTopic::name).collect(Collectors.toSet());
+        for (SourceTopic topic : plan.forecast().topics()) {
+            if (admitted.contains(topic.name())) {
+                double bytesPerOffset = topic.bytes() == 0 ? MoveState.BYTES_PER_OFFSET : (double) topic.bytes() / topic.offsets();
+                state.topics().put(topic.name(), new MoveState.Topic(Stage.COPYING, bytesPerOffset, urgent.contains(topic.name())));
+            }
+        }
+        state.pendingAcls().addAll(plan.acls());
+        define(selection, copiesAcls);
+    }
+
+    void setStage(Collection<String> topics, Stage stage) {
+        state.setStage(topics, stage);
+        directory.write(state);
+    }
+
+    /** @param finishing topics that count as finished */
+    void createAcls(Collection<String> finishing) {
+        if (!state.pendingAcls().isEmpty()) {
+            Set<String> finished = new TreeSet<>(finishing);
+            finished.addAll(state.topicsIn(Stage.FINISHED));
+            List<String> others = state.topics().keySet().stream().filter(name -> !finished.contains(name)).toList();
+            new AclCopy(source, target).create(state.pendingAcls(), others, finished);
+            directory.write(state);
+        }
+    }
+
+    void stopFetching(Collection<String> names) {
+        Map<String, Relay.Topic> topics = relay().topics();
+        List<String> fetched = names.stream().filter(name -> topics.containsKey(name) && !topics.get(name).paused()).toList();
+        warn(Finding.failures(relay().pause(fetched), fetched));
+    }
+
+    Outcome outcome(Outcome.State result, List<String> topics, Plan plan, Outcome.Users users, List<Finding> errors) {
+        Map<String, Receipt> receipts = result == Outcome.State.FINISHED ? relay().receipts() : Map.of();
+        return new Outcome(
+                result,
+                source.cluster(),
+                target.cluster(),
+                topics,
+                state.topicsIn(Stage.COPYING).stream().filter(Predicate.not(Set.copyOf(topics)::contains)).toList(),
+                plan,
+                topics.stream().map(receipts::get).filter(Objects::nonNull).toList(),
+                users,
+                errors,
+                List.copyOf(warnings));
+    }
+}

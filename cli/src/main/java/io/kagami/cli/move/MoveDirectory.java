@@ -1,0 +1,174 @@
+package io.kagami.cli.move;
+import java.nio.channels.FileChannel;
+import java.util.Comparator;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.Files;
+import java.util.stream.Stream;
+import java.util.Map;
+import java.nio.file.NoSuchFileException;
+import java.io.IOException;
+import java.nio.file.StandardOpenOption;
+
+import io.kagami.cli.view.Json;
+import io.kagami.cli.wire.Refused;
+
+import io.kagami.cli.file.FileReason;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.channels.OverlappingFileLockException;
+/** The files of a move. One command at a time has them, and only their owner can read them, because they include records and credentials. */
+final class MoveDirectory implements AutoCloseable {
+    private static final String LOCK = "move.lock";
+    private static final String STATE = "move.json";
+    private static final String RECEIPT = "receipt.json";
+    private static final String NODE = "buffer";
+    private static final String LOG = "move.log";
+
+    private final Path path;
+
+    /** Null for a scratch directory. */
+    private final FileChannel lock;
+
+    private MoveDirectory(Path path, FileChannel lock) {
+        this.path = path;
+        this.lock = lock;
+    }
+
+    /** For a dry run. Closing deletes it. */
+    static MoveDirectory scratch() {
+        try {
+            return new MoveDirectory(Files.createTempDirectory("kagami-move-"), null);
+        } catch (IOException e) {
+            throw new Refused("Cannot create a temporary directory: " + FileReason.of(e) + ".", e);
+        }
+    }
+
+    static MoveDirectory lock(Path path) {
+        try {
+            Files.createDirectories(path);
+            requireOwn(path);
+            FileChannel channel = FileChannel.open(path.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+            if (!tryLock(channel)) {
+                channel.close();
+                throw new Refused("Another kagami move is running in " + path + ". Wait for it, or stop it with Ctrl-C; the next command continues its work.");
+            }
+            MoveDirectory directory = new MoveDirectory(path.toAbsolutePath(), channel);
+            directory.dropUnaccepted();
+            Files.createDirectories(directory.node());
+            // The directory itself may be a mount point of another owner.
+            Files.setPosixFilePermissions(directory.node(), PosixFilePermissions.fromString("rwx------"));
+            return directory;
+        } catch (IOException e) {
+            throw unusable(path, e);
+        }
+    }
+
+    private static boolean tryLock(FileChannel channel) throws IOException {
+        try {
+            return channel.tryLock() != null;
+        } catch (OverlappingFileLockException heldByThisProcess) {
+            return false;
+        }
+    }
+
+    private static void requireOwn(Path path) throws IOException {
+        try (Stream<Path> files = Files.list(path)) {
+            if (!Files.exists(path.resolve(LOCK))
+                    && !Files.exists(path.resolve(STATE))
+                    && files.anyMatch(file -> !file.endsWith("lost+found"))) {
+                throw new Refused(path + " has other files and no move. Specify a new or empty directory with --dir.");
+            }
+        }
+    }
+
+    /** The node of a plan that was not accepted has written nothing to a target. */
+    private void dropUnaccepted() throws IOException {
+        if (!Files.exists(path.resolve(STATE))) {
+            delete(node());
+        }
+    }
+
+    /** Needs no lock, because the file is replaced atomically. */
+    static MoveState read(Path path) {
+        Path file = path.resolve(STATE);
+        try {
+            return MoveState.parse(Files.readString(file));
+        } catch (NoSuchFileException e) {
+            return new MoveState();
+        } catch (IOException e) {
+            throw unusable(path, e);
+        } catch (IllegalArgumentException e) {
+            throw new Refused(file + " cannot be read: " + e.getMessage() + ". Restore the file, or use the release that began the move.", e);
+        }
+    }
+
+    void write(MoveState state) {
+        replace(STATE, state.toJson());
+    }
+
+    void writeReceipt(Map<String, Object> receipt) {
+        replace(RECEIPT, receipt);
+    }
+
+    private void replace(String name, Object json) {
+        Path draft = path.resolve(name + ".tmp");
+        try {
+            Files.deleteIfExists(draft);
+            Files.createFile(draft, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+            Files.writeString(draft, Json.write(json) + "\n", StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+            Files.move(draft, path.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+            try (FileChannel directory = FileChannel.open(path)) {
+                directory.force(true);
+            }
+        } catch (IOException e) {
+            throw unusable(path, e);
+        }
+    }
+
+    Path node() {
+        return path.resolve(NODE);
+    }
+
+    Path log() {
+        return path.resolve(LOG);
+    }
+
+    /** The free space, and what the node takes already. */
+    long room() {
+        try (Stream<Path> files = Files.exists(node()) ? Files.walk(node()) : Stream.of()) {
+            long buffered = files.filter(file -> file.toString().endsWith(".log")).mapToLong(file -> file.toFile().length()).sum();
+            return Files.getFileStore(path).getUsableSpace() + buffered;
+        } catch (IOException e) {
+            throw unusable(path, e);
+        }
+    }
+
+    private static void delete(Path top) throws IOException {
+        if (Files.exists(top)) {
+            try (Stream<Path> files = Files.walk(top)) {
+                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.deleteIfExists(file);
+                }
+            }
+        }
+    }
+
+    private static Refused unusable(Path path, IOException cause) {
+        return new Refused("The directory " + path + " cannot be used: " + FileReason.of(cause) + ".", cause);
+    }
+
+    /** Call it after the node has stopped. */
+    @Override
+    public synchronized void close() {
+        try {
+            if (lock == null) {
+                delete(path);
+            } else if (lock.isOpen()) {
+                dropUnaccepted();
+                lock.close();
+            }
+        } catch (IOException e) {
+            throw unusable(path, e);
+        }
+    }
+}

@@ -1,0 +1,26 @@
+package io.kagami.cli.move;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+
+/**
+ * What the operator has asked for.
+ *
+ * @param filters compiles a selection
+ */
+record MoveRequest(
+        Selection selection,
+        Function<Selection, Predicate<String>> filters,
+        boolean acls,
+        boolean dryRun,
+        boolean yes,
+        boolean finish,
+        boolean abandon,
+        boolean startOver,
+        boolean force,
+        long timeoutMs) {
+    /** Whether the selection picks topics of an existing move, instead of defining the move. */
+    boolean narrows() {
+        return finish || abandon || startOver;
+    }
+}

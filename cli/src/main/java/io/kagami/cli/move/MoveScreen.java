@@ -1,0 +1,361 @@
+package io.kagami.cli.move;
+import io.kagami.protocol.status.PushCost;
+import io.kagami.cli.mirrors.action.Confirmation;
+import java.util.stream.Collectors;
+import java.util.Comparator;
+import io.kagami.protocol.status.CommandText;
+import io.kagami.protocol.platform.Tasks;
+import java.io.PrintWriter;
+import io.kagami.cli.view.LivePanel;
+import io.kagami.cli.view.TopicNotes;
+import java.util.Set;
+import io.kagami.protocol.status.SuggestedCommand;
+import io.kagami.cli.view.ExitCode;
+import java.util.List;
+import java.util.LinkedHashMap;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.stream.Stream;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import io.kagami.cli.view.TerminalText;
+import io.kagami.protocol.Printable;
+
+import io.kagami.cli.view.Bar;
+import io.kagami.protocol.command.Times;
+import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.wire.Refused;
+
+import io.kagami.cli.move.Outcome.Users;
+import io.kagami.cli.view.Table;
+import io.kagami.cli.view.Json;
+import io.kagami.protocol.ledger.Receipt;
+/** Everything that a move prints. With {@code --json}, only the result goes to standard output. Thread-safe. */
+final class MoveScreen {
+    private static final String FINISH = "finish";
+    private static final long LINE_EVERY_MS = 5_000;
+    private static final int ROWS_MAX = 10;
+    private static final int BAR_WIDTH = 24;
+
+    private final Screen result;
+    private final Screen screen;
+    private final boolean json;
+    private final Path dir;
+    private final LivePanel panel;
+    private String lastStatus = "";
+    private long lastLineMs;
+    private boolean aborted;
+
+    /** @param dir null in a dry run without one */
+    MoveScreen(Screen screen, boolean json, Path dir) {
+        this.result = screen;
+        this.screen = json ? Screen.plain(screen.err(), screen.err()) : screen;
+        this.json = json;
+        this.dir = dir;
+        this.panel = new LivePanel(this.screen);
+    }
+
+    /** A pipe gets no prompt that waits for hours. */
+    boolean mayPrompt() {
+        return screen.keyboard() != null && screen.live();
+    }
+
+    /** @throws Refused unless the operator agrees */
+    void confirm(String consequence, String question) {
+        Confirmation.requireTerminal(result, consequence);
+        print(List.of(""));
+        Confirmation.ask(result, consequence + ". " + question);
+    }
+
+    /** Completes with true when the operator has typed the word, and with false at the end of the input. */
+    CompletableFuture<Boolean> awaitFinish() {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    for (String line = screen.keyboard().readLine(""); line != null; line = screen.keyboard().readLine("")) {
+                        forgetTypedLine();
+                        if (line.strip().equalsIgnoreCase(FINISH)) {
+                            return true;
+                        }
+                    }
+                    return false;
+                },
+                Tasks.blocking("move-prompt"));
+    }
+
+    private synchronized void forgetTypedLine() {
+        screen.out().print("\u001b[1A");
+        panel.erase();
+        lastStatus = "";
+    }
+
+    void plan(MoveState.Cluster source, MoveState.Cluster target, Plan plan, int earlierTopics) {
+        Forecast forecast = plan.forecast();
+        PushCost cost = forecast.cost();
+        int partitions = forecast.topics().stream().mapToInt(topic -> topic.partitions().size()).sum();
+        Answer answer = new Answer(screen)
+                .verdict("Move " + Numbers.of(forecast.topics().size(), earlierTopics > 0 ? "more topic" : "topic") + " from " + source.servers()
+                        + " to " + target.servers())
+                .fact("Data", Numbers.bytes(cost.bytes()) + " in " + Numbers.of(partitions, "partition"))
+                .fact("Time", "about " + Times.duration(Math.max(1_000, forecast.durationMs())) + " at " + Forecast.BYTES_PER_SECOND / 1_000_000 + " MB/s, while the applications run");
+        if (Forecast.unusedOffsetsMs(cost) >= 1_000) {
+            answer.fact(
+                    "Gaps",
+                    "the target fills " + Numbers.count(cost.leading() + cost.holes()) + " offsets without a record, which takes about "
+                            + Times.duration(Forecast.unusedOffsetsMs(cost)) + " of that time and " + Numbers.bytes(Forecast.unusedOffsetsBytes(cost)));
+        }
+        answer.fact("Groups", plan.groups().isEmpty() ? "none" : Printable.list(plan.groups(), Printable::of, 5));
+        if (!plan.acls().isEmpty()) {
+            long wide = plan.acls().stream().filter(acl -> acl.isPrefixed() || acl.isWildcard()).count();
+            answer.fact("ACLs", plan.acls().size() + " are created" + (wide > 0 ? ", " + wide + " of them with a prefix or wildcard" : "") + "; Write only at the finish");
+        }
+        answer.fact("Target", "keeps all copied records until the finish; nobody else may write to its topics");
+        print(answer.lines(0));
+        if (!forecast.topics().isEmpty()) {
+            print(List.of(""));
+            print(table(plan));
+        }
+        List<String> warnings = lines("Warning: ", plan.warnings());
+        if (!warnings.isEmpty()) {
+            print(List.of(""));
+            print(warnings);
+        }
+    }
+
+    /** A terminal gets the largest topics. */
+    private List<String> table(Plan plan) {
+        List<SourceTopic> all = plan.forecast().topics();
+        Set<String> urgent = plan.forecast().urgent().stream().map(SourceTopic::name).collect(Collectors.toSet());
+        Table table = new Table("TOPIC", "PARTITIONS", "OFFSETS", "SIZE", "NOTE");
+        all.stream()
+                .sorted(Comparator.comparingLong(SourceTopic::bytes).reversed())
+                .limit(screen.live() ? ROWS_MAX : all.size())
+                .sorted(Comparator.comparing(SourceTopic::name))
+                .forEach(topic -> table.row(
+                        topic.name(),
+                        topic.partitions().size(),
+                        Numbers.count(topic.offsets()),
+                        Numbers.bytes(topic.bytes()),
+                        Stream.of(
+                                        plan.existing().contains(topic.name()) ? "exists on the target" : "",
+                                        topic.hasPolicy("compact") ? "compacted" : "",
+                                        urgent.contains(topic.name()) && urgent.size() < all.size() ? "first, before it expires" : "")
+                                .filter(note -> !note.isEmpty())
+                                .collect(Collectors.joining(", "))));
+        return withRest(table, all.size());
+    }
+
+    private List<String> withRest(Table table, int rows) {
+        List<String> lines = new ArrayList<>(table.lines());
+        if (rows >= lines.size()) {
+            lines.add("and " + (rows - lines.size() + 1) + " more; --json lists all");
+        }
+        return lines;
+    }
+
+    void copying(int topics, Progress.Reading reading, List<Finding> delays) {
+        double done = reading.bytes() == 0 ? 0 : Math.min(0.99, 1 - (double) reading.bytesLeft() / reading.bytes());
+        String figures = Numbers.bytes(reading.bytesLeft()) + " left"
+                + (reading.bytesPerSecond() > 0 ? ", " + Numbers.rate(reading.bytesPerSecond()) : "")
+                + (reading.remainingMs() > 0 ? ", about " + Times.duration(reading.remainingMs()) : "");
+        List<String> lines = new ArrayList<>(List.of(
+                "Copying " + Numbers.of(topics, "topic"), "  " + Bar.of(done, BAR_WIDTH, screen.unicode()) + "  " + figures));
+        if (reading.leading() > 0) {
+            lines.add("  Filling " + Numbers.count(reading.leading()) + " offsets below the log start");
+        }
+        delays.forEach(delay -> lines.addAll(screen.fit("  " + delay.topic() + ": " + delay.text())));
+        show("copying", lines);
+    }
+
+    void caughtUp(int topics, Users users) {
+        List<String> lines = new ArrayList<>(List.of(
+                "The target has caught up with " + Numbers.of(topics, "topic") + ", and keeps following the source."));
+        lines.addAll(users(users));
+        lines.addAll(screen.fit("Stop the applications. Then type '" + FINISH + "' and press Enter."));
+        show(lines.toString(), lines);
+    }
+
+    void awaiting(Users users) {
+        List<String> lines = new ArrayList<>(
+                List.of(users.isEmpty() ? "Caught up. Confirming that the source is idle" : "Caught up. Waiting for the applications to stop"));
+        if (!users.isEmpty()) {
+            lines.addAll(users(users));
+        }
+        show(lines.toString(), lines);
+    }
+
+    private List<String> users(Users users) {
+        if (users.isEmpty()) {
+            return screen.fit("  No producer or group is active on the source.");
+        }
+        List<String> lines = new ArrayList<>();
+        if (!users.producers().isEmpty()) {
+            lines.addAll(screen.fit("  Producers write to: "
+                    + Printable.list(users.producers().entrySet(), MoveScreen::written, screen.live() ? ROWS_MAX : 1_000)));
+        }
+        if (!users.groups().isEmpty()) {
+            lines.addAll(screen.fit("  Active groups: " + Printable.list(users.groups(), Printable::of, screen.live() ? ROWS_MAX : 1_000)));
+        }
+        return lines;
+    }
+
+    private static String written(Map.Entry<String, List<String>> topic) {
+        return topic.getKey() + (topic.getValue().isEmpty() ? "" : " (ID " + Printable.list(topic.getValue(), Printable::of, 3) + ")");
+    }
+
+    void status(String text) {
+        show(text, screen.fit(text));
+    }
+
+    /** A terminal redraws what has changed, and keeps what the operator is typing. A pipe gets each new status, and the progress now and then. */
+    private synchronized void show(String status, List<String> lines) {
+        boolean due = status.equals("copying") && (screen.live() || Pauses.nowMs() - lastLineMs >= LINE_EVERY_MS);
+        if (aborted || (status.equals(lastStatus) && !due)) {
+            return;
+        }
+        if (screen.live()) {
+            panel.draw(lines);
+        } else {
+            print(lines);
+        }
+        lastStatus = status;
+        lastLineMs = Pauses.nowMs();
+    }
+
+    void say(String text) {
+        print(screen.fit(text));
+    }
+
+    synchronized void warn(List<Finding> warnings) {
+        printErrors(lines("Warning: ", warnings));
+    }
+
+    /** Prints the result, and returns the exit code. */
+    synchronized int end(Outcome outcome) {
+        List<String> topics = outcome.topics();
+        String named = Numbers.of(topics.size(), "topic");
+        switch (outcome.state()) {
+            case PLANNED -> print(List.of("", "This was a dry run; nothing was changed."));
+            case REFUSED -> printFailure("The move is refused, and nothing was written to the target.", outcome);
+            case FAILED -> printFailure("The move has not finished. Do not start the applications on the target.", outcome);
+            case CAUGHT_UP -> {
+                print(List.of("", screen.bold("The target has caught up with " + named + ". The move has not finished.")));
+                print(users(outcome.users()));
+                print(List.of("", "Next, and stop the applications: " + command("--finish")));
+            }
+            case FINISHED -> receipt(outcome);
+            case ABANDONED -> print(new Answer(screen)
+                    .verdict("Abandoned the move of " + named + ": " + TopicNotes.names(topics))
+                    .fact("Source", "is unchanged, and the applications stay there")
+                    .fact("Target", "keeps an incomplete copy, possibly with filler records, and any ACLs that were created. Delete the topics there")
+                    .lines(0));
+        }
+        if (json && !aborted) {
+            result.out().println(Json.write(outcome.toJson()));
+        }
+        return outcome.state().exitCode;
+    }
+
+    private void receipt(Outcome outcome) {
+        List<Receipt> receipts = outcome.receipts();
+        Table table = new Table("TOPIC", "PARTITIONS", "END-OFFSETS", "GROUPS");
+        receipts.stream()
+                .limit(screen.live() ? ROWS_MAX : receipts.size())
+                .forEach(receipt -> table.row(
+                        receipt.topic(),
+                        receipt.partitions().size(),
+                        Numbers.count(receipt.partitions().stream().mapToLong(Receipt.PartitionReceipt::endOffset).sum()),
+                        receipt.groups().stream().map(Receipt.GroupReceipt::group).distinct().count()));
+        Answer answer = new Answer(screen)
+                .verdict("Moved " + Numbers.of(receipts.size(), "topic") + ". Start their applications on " + outcome.target().servers() + ".")
+                .fact("Records", "compared, and equal at the same offsets")
+                .fact("Groups", "continue at the offsets that they had on the source")
+                .fact("Receipt", dir.resolve("receipt.json").toString());
+        if (!outcome.unfinished().isEmpty()) {
+            answer.fact("Not moved", TopicNotes.names(outcome.unfinished()));
+        }
+        print(List.of(""));
+        print(answer.lines(0));
+        print(List.of(""));
+        print(withRest(table, receipts.size()));
+        if (!outcome.unfinished().isEmpty()) {
+            print(List.of("", "To keep copying the others: " + command()));
+        }
+    }
+
+    private void printFailure(String verdict, Outcome outcome) {
+        List<String> lines = new ArrayList<>(List.of(""));
+        lines.addAll(screen.fit(verdict));
+        lines.addAll(lines("- ", outcome.errors()));
+        if (!outcome.users().isEmpty()) {
+            lines.addAll(users(outcome.users()));
+        }
+        printErrors(lines);
+    }
+
+    /** Each text is printed once, with its topics and its command. */
+    private List<String> lines(String prefix, List<Finding> findings) {
+        Map<Finding, List<String>> topics = new LinkedHashMap<>();
+        for (Finding finding : findings) {
+            List<String> names = topics.computeIfAbsent(new Finding(finding.code(), null, finding.text(), finding.fix()), same -> new ArrayList<>());
+            if (finding.topic() != null && !names.contains(finding.topic())) {
+                names.add(finding.topic());
+            }
+        }
+        List<String> lines = new ArrayList<>();
+        topics.forEach((finding, names) -> {
+            String text = (names.isEmpty() ? "" : TopicNotes.names(names) + ": ") + finding.text();
+            lines.addAll(screen.fit(prefix + text + (text.endsWith(".") ? "" : ".")));
+            String words = names.stream().map(CommandText::onlyMatching).collect(Collectors.joining(","));
+            switch (dir == null ? Finding.Fix.NONE : finding.fix()) {
+                case START_OVER -> lines.add("  To delete the target's copy and copy again: " + command("--start-over", "--topics", words));
+                case ABANDON -> lines.add("  To leave it out: " + command("--abandon", "--topics", words));
+                case FORCE -> lines.add("  To do so, repeat the command with --finish --force.");
+                case NONE -> {}
+            }
+        });
+        return lines;
+    }
+
+    private String command(String... options) {
+        return TerminalText.escape(new SuggestedCommand(List.of("kagami", "move"), List.of(), List.of("--dir", dir.toString()))
+                .plusOptions(List.of(options))
+                .line());
+    }
+
+    /** Prints a failure that has no outcome, and returns the exit code. */
+    synchronized int fail(Refused failure) {
+        if (!aborted) {
+            panel.erase();
+            result.printError("kagami: " + failure.getMessage());
+            if (json) {
+                result.out().println(Json.write(Outcome.error(failure.getMessage()).toJson()));
+            }
+        }
+        return ExitCode.FAILED;
+    }
+
+    /** The last words before the process ends. What its other threads make of that is not printed. */
+    synchronized void abort(String text) {
+        printErrors(List.of("", text));
+        aborted = true;
+    }
+
+    private synchronized void print(List<String> lines) {
+        write(screen.out(), lines);
+    }
+
+    private synchronized void printErrors(List<String> lines) {
+        write(screen.err(), lines);
+    }
+
+    private void write(PrintWriter to, List<String> lines) {
+        if (!aborted && !lines.isEmpty()) {
+            panel.erase();
+            lastStatus = screen.live() ? "" : lastStatus;
+            lines.forEach(to::println);
+            to.flush();
+        }
+    }
+}

@@ -1,0 +1,170 @@
+package io.kagami.cli.move;
+import io.kagami.protocol.JsonText;
+import java.util.TreeSet;
+import java.util.SortedMap;
+import org.apache.kafka.common.acl.AclPermissionType;
+import java.util.Collection;
+import java.util.Set;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.resource.PatternType;
+import java.util.TreeMap;
+import io.kagami.protocol.acl.AclResource;
+import java.util.List;
+import java.util.LinkedHashMap;
+import java.nio.file.Path;
+import java.util.Map;
+
+import io.kagami.protocol.acl.Acl;
+
+/** What a move remembers beside its node's metadata. It has no secret. */
+final class MoveState {
+    private static final long VERSION = 1;
+
+/** Assumed for a topic that was empty. */
+static final double BYTES_PER_OFFSET = 100;
+
+    /** @param file of the client, or null */
+    record Cluster(String id, String servers, Path file) {}
+
+    enum Stage {
+        /** The operator has accepted its plan, so the target may have records. */
+        COPYING,
+        /** The operator has asked to delete the target's topic, and the copy has not begun again. */
+        STARTING_OVER,
+        ABANDONED,
+        FINISHED
+    }
+
+    /** @param urgent whether the source's retention threatens its records */
+    record Topic(Stage stage, double bytesPerOffset, boolean urgent) {}
+
+    private Cluster source;
+    private Cluster target;
+    private Selection selection = Selection.NONE;
+    private boolean copiesAcls;
+    private final SortedMap<String, Topic> topics = new TreeMap<>();
+    private final Set<Acl> pendingAcls = new TreeSet<>();
+
+    /** Whether the operator has accepted a plan. */
+    boolean exists() {
+        return source != null;
+    }
+
+    /** Null unless the move exists. */
+    Cluster source() {
+        return source;
+    }
+
+    Cluster target() {
+        return target;
+    }
+
+    Selection selection() {
+        return selection;
+    }
+
+    boolean copiesAcls() {
+        return copiesAcls;
+    }
+
+    void define(Cluster from, Cluster to, Selection selected, boolean acls) {
+        source = from;
+        target = to;
+        selection = selected;
+        copiesAcls = acls;
+    }
+
+    SortedMap<String, Topic> topics() {
+        return topics;
+    }
+
+    List<String> topicsIn(Stage stage) {
+        return topics.keySet().stream().filter(name -> topics.get(name).stage() == stage).toList();
+    }
+
+    void setStage(Collection<String> names, Stage stage) {
+        names.forEach(name -> topics.computeIfPresent(name, (same, old) -> new Topic(stage, old.bytesPerOffset(), old.urgent())));
+    }
+
+    /** The ACLs that the operator has accepted, and that the target may still lack. */
+    Set<Acl> pendingAcls() {
+        return pendingAcls;
+    }
+
+    Map<String, Object> toJson() {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("version", VERSION);
+        json.put("source", toJson(source));
+        json.put("target", toJson(target));
+        json.put("include", selection.topics());
+        json.put("exclude", selection.exclude());
+        json.put("copiesAcls", copiesAcls);
+        Map<String, Object> rows = new TreeMap<>();
+        topics.forEach((name, topic) -> rows.put(
+                name,
+                new TreeMap<>(Map.of("stage", topic.stage().name(), "bytesPerOffset", topic.bytesPerOffset(), "urgent", topic.urgent()))));
+        json.put("topics", rows);
+        json.put("pendingAcls", pendingAcls.stream().map(Acl::fields).toList());
+        return json;
+    }
+
+    private static Map<String, Object> toJson(Cluster cluster) {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("clusterId", cluster.id());
+        json.put("servers", cluster.servers());
+        json.put("file", cluster.file() == null ? null : cluster.file().toString());
+        return json;
+    }
+
+    /** @throws IllegalArgumentException if this release has not written the text */
+    static MoveState parse(String text) {
+        Object json = JsonText.read(text);
+        if (field(json, "version", Long.class) != VERSION) {
+            throw new IllegalArgumentException("a later release has written it");
+        }
+        MoveState state = new MoveState();
+        state.define(
+                cluster(field(json, "source", Map.class)),
+                cluster(field(json, "target", Map.class)),
+                new Selection(words(json, "include"), words(json, "exclude")),
+                field(json, "copiesAcls", Boolean.class));
+        Map<?, ?> topics = field(json, "topics", Map.class);
+        topics.forEach((name, row) -> state.topics.put(
+                name.toString(),
+                new Topic(
+                        Stage.valueOf(text(row, "stage")),
+                        field(row, "bytesPerOffset", Number.class).doubleValue(),
+                        field(row, "urgent", Boolean.class))));
+        for (Object row : field(json, "pendingAcls", List.class)) {
+            state.pendingAcls.add(new Acl(
+                    AclResource.valueOf(text(row, "resourceType")),
+                    text(row, "resourceName"),
+                    PatternType.valueOf(text(row, "patternType")),
+                    text(row, "principal"),
+                    text(row, "host"),
+                    AclOperation.valueOf(text(row, "operation")),
+                    AclPermissionType.valueOf(text(row, "permissionType"))));
+        }
+        return state;
+    }
+
+    private static Cluster cluster(Map<?, ?> json) {
+        return new Cluster(text(json, "clusterId"), text(json, "servers"), json.get("file") == null ? null : Path.of(text(json, "file")));
+    }
+
+    private static List<String> words(Object json, String name) {
+        List<?> words = field(json, name, List.class);
+        return words.stream().map(String::valueOf).toList();
+    }
+
+    private static String text(Object json, String name) {
+        return field(json, name, String.class);
+    }
+
+    private static <T> T field(Object json, String name, Class<T> type) {
+        if (json instanceof Map<?, ?> map && type.isInstance(map.get(name))) {
+            return type.cast(map.get(name));
+        }
+        throw new IllegalArgumentException("it lacks " + name);
+    }
+}

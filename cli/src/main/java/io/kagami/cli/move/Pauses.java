@@ -1,0 +1,34 @@
+package io.kagami.cli.move;
+import java.util.function.BooleanSupplier;
+import io.kagami.protocol.platform.Platform;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.TimeUnit;
+
+
+/** The clock and the waits of the command's thread. */
+final class Pauses {
+    private static final long POLL_MS = 20;
+
+    private Pauses() {}
+
+    static long nowMs() {
+        return TimeUnit.NANOSECONDS.toMillis(Platform.nanoTime());
+    }
+
+    static void pause(long ms) {
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(ms));
+    }
+
+    /** Returns false after the timeout. */
+    static boolean until(long timeoutMs, BooleanSupplier condition) {
+        long beganMs = nowMs();
+        while (!condition.getAsBoolean()) {
+            long elapsedMs = nowMs() - beganMs;
+            if (elapsedMs >= timeoutMs) {
+                return false;
+            }
+            pause(Math.max(POLL_MS, elapsedMs / 10));
+        }
+        return true;
+    }
+}

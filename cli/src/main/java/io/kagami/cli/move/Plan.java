@@ -1,0 +1,33 @@
+package io.kagami.cli.move;
+import java.util.HashSet;
+import java.util.Set;
+import io.kagami.protocol.client.admin.TopicCalls;
+import java.util.stream.Collectors;
+import java.util.List;
+
+import io.kagami.protocol.acl.Acl;
+
+/**
+ * What would happen to some topics that are not being copied yet.
+ *
+ * @param creations the topics that the command creates itself, because the target's defaults would make them less durable than the source's
+ * @param existing the topics that the target has, empty
+ * @param acls those to create
+ */
+record Plan(
+        Forecast forecast,
+        List<TopicCalls.NewTopic> creations,
+        Set<String> existing,
+        Set<String> groups,
+        List<Acl> acls,
+        List<Finding> refusals,
+        List<Finding> warnings) {
+    /** The topics that no refusal concerns. */
+    List<String> admitted() {
+        Set<String> refused = refusals.stream().map(Finding::topic).collect(Collectors.toCollection(HashSet::new));
+        return forecast.topics().stream()
+                .map(SourceTopic::name)
+                .filter(name -> !refused.contains(name) && !refused.contains(null))
+                .toList();
+    }
+}

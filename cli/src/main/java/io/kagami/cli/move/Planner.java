@@ -1,0 +1,221 @@
+package io.kagami.cli.move;
+import java.util.Objects;
+import io.kagami.protocol.client.admin.GroupCalls;
+import java.util.Optional;
+import io.kagami.protocol.status.StatusCode;
+import org.apache.kafka.common.Uuid;
+import java.util.TreeSet;
+import org.apache.kafka.common.protocol.ApiKeys;
+import java.util.function.Supplier;
+import io.kagami.protocol.status.Notice;
+import java.util.Collection;
+import java.time.InstantSource;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.List;
+import java.util.LinkedHashMap;
+import org.apache.kafka.common.TopicPartition;
+import java.util.ArrayList;
+import java.util.stream.Stream;
+import java.util.Map;
+import java.util.HashMap;
+import io.kagami.protocol.client.ClusterMetadata;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.protocol.Errors;
+import io.kagami.protocol.Printable;
+
+import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.client.Reply;
+import io.kagami.cli.wire.Wire;
+
+import io.kagami.cli.move.Finding.Code;
+import io.kagami.cli.wire.Offsets;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.client.admin.TopicCalls.NewTopic;
+import org.apache.kafka.common.message.HeartbeatRequestData;
+import org.apache.kafka.common.message.HeartbeatResponseData;
+/** Makes one {@link Plan}. It writes to neither cluster. */
+final class Planner {
+    private static final long FETCH_WAIT_MS = 30_000;
+    private static final String MIN_ISR = "min.insync.replicas";
+    private static final String UNCLEAN = "unclean.leader.election.enable";
+
+    private final Side source;
+    private final Side target;
+    private final Supplier<Relay> relay;
+    private final List<Finding> refusals = new ArrayList<>();
+    private final List<Finding> warnings = new ArrayList<>();
+
+    /** @param relay waits for the node, which starts while the clusters are read */
+    Planner(Side source, Side target, Supplier<Relay> relay) {
+        this.source = source;
+        this.target = target;
+        this.relay = relay;
+    }
+
+    /**
+     * @param metadata of the topics to plan
+     * @param aclTopics those whose ACLs are compared
+     * @param whole whether one refusal ends the plan for all topics
+     */
+    Plan plan(ClusterMetadata metadata, GroupReader.Listing listing, Collection<String> aclTopics, boolean copiesAcls, boolean whole) {
+        Forecast forecast = new Forecast(new TopicSurvey(source, refusals::add).read(metadata), InstantSource.system().millis());
+        Set<String> names = metadata.topics().keySet();
+        Set<String> groups = listing.within(names).keySet();
+        checkSourceGroups(listing);
+        Map<String, Integer> existing = Map.of();
+        List<Acl> acls = List.of();
+        if (!target.supports(ApiKeys.DESCRIBE_PRODUCERS) || !target.supports(ApiKeys.WRITE_TXN_MARKERS)) {
+            refusals.add(Code.TARGET_UNSUPPORTED.of(null, "the target must be Apache Kafka 2.8 or later, and accept WriteTxnMarkers from a client"));
+        } else {
+            existing = checkTargetTopics(names);
+            checkTargetGroups(groups);
+            AclCopy access = new AclCopy(source, target);
+            acls = access.plan(aclTopics, copiesAcls, refusals::add, warnings::add);
+            access.missingUsers().ifPresent(warnings::add);
+        }
+        warnings.addAll(forecast.warnings());
+        Plan plan = new Plan(forecast, new ArrayList<>(), existing.keySet(), groups, acls, refusals, warnings);
+        if (refusals.isEmpty() || !whole) {
+            fetch(plan.admitted());
+            tryPush(plan, existing);
+        }
+        return plan;
+    }
+
+    private void checkSourceGroups(GroupReader.Listing listing) {
+        String remedy = "Allow DESCRIBE on the groups to the principal of --from-config";
+        if (!listing.denied().isEmpty()) {
+            refusals.add(deniedGroups(listing));
+        } else if (!AclCopy.mayDescribeCluster(source) && !mayDescribeAnyGroup()) {
+            (listing.groups().isEmpty() ? refusals : warnings)
+                    .add(Code.GROUPS_MAY_BE_HIDDEN.of(
+                            null, "the source hides the groups that the move may not describe, and their offsets do not move. " + remedy));
+        }
+    }
+
+    static Finding deniedGroups(GroupReader.Listing listing) {
+        return Code.SOURCE_DENIES.of(
+                null,
+                "the source denies DESCRIBE on the groups " + Printable.list(listing.denied(), Printable::of, 10)
+                        + ". Allow that to the principal of --from-config");
+    }
+
+    /** Only an ACL for all groups covers this name. */
+    private boolean mayDescribeAnyGroup() {
+        String name = Uuid.randomUuid().toString();
+        return source.wire().call(source.anyBroker(), GroupCalls.describeClassic(List.of(name))).get(name).error()
+                != Errors.GROUP_AUTHORIZATION_FAILED;
+    }
+
+    /** Returns the replication factor of each topic that the target has. */
+    private Map<String, Integer> checkTargetTopics(Set<String> names) {
+        ClusterMetadata metadata = target.existing(names);
+        Map<TopicPartition, Long> ends = new Offsets(target.wire()).ends(metadata);
+        ends.entrySet().stream()
+                .filter(end -> end.getValue() > 0)
+                .map(end -> end.getKey().topic())
+                .distinct()
+                .sorted()
+                .forEach(name -> refusals.add(Code.TARGET_TOPIC_USED.of(
+                        name,
+                        "the target's topic has been written to. Check that --from and --to are not swapped. To continue an earlier move, specify its --dir."
+                                + " If that is lost, delete the topic on the target; or leave it out with --exclude")));
+        return metadata.topics().isEmpty() ? Map.of() : TopicSurvey.replicas(target, List.copyOf(metadata.topics().keySet()));
+    }
+
+    /** A heartbeat needs the same ACL as a commit, changes nothing, and is authorized by any broker. */
+    private void checkTargetGroups(Set<String> groups) {
+        Wire wire = target.wire();
+        List<String> denied = new ArrayList<>();
+        for (List<String> slice : TopicSurvey.slices(List.copyOf(groups), 200)) {
+            Map<String, CompletableFuture<Reply>> replies = new LinkedHashMap<>();
+            slice.forEach(group -> replies.put(
+                    group, wire.client().send(target.anyBroker(), new HeartbeatRequestData().setGroupId(group).setMemberId("kagami-move"))));
+            replies.forEach((group, reply) -> {
+                if (wire.read(reply, response -> ((HeartbeatResponseData) response.body()).errorCode()) == Errors.GROUP_AUTHORIZATION_FAILED.code()) {
+                    denied.add(group);
+                }
+            });
+        }
+        if (!denied.isEmpty()) {
+            refusals.add(Code.TARGET_DENIES.of(
+                    null, "the target denies READ on the groups " + Printable.list(denied, Printable::of, 10) + ". Allow that to the principal of --to-config"));
+        }
+    }
+
+    /** The node can plan the push only of a topic that it fetches. */
+    private void fetch(List<String> names) {
+        if (names.isEmpty()) {
+            return;
+        }
+        Relay node = relay.get();
+        Map<String, Relay.Topic> before = node.topics();
+        List<String> absent = names.stream().filter(name -> !before.containsKey(name)).toList();
+        List<String> paused = names.stream().filter(name -> before.containsKey(name) && before.get(name).paused()).toList();
+        List<Finding> failures = new ArrayList<>(Finding.failures(node.start(absent), absent));
+        failures.addAll(Finding.failures(node.resume(paused), paused));
+        refusals.addAll(failures);
+        Set<String> waiting = new TreeSet<>(names);
+        failures.forEach(failure -> waiting.remove(failure.topic()));
+        Pauses.until(FETCH_WAIT_MS, () -> {
+            node.topics().forEach((name, topic) -> {
+                if ((topic.isFetching() || !topic.failures().isEmpty()) && waiting.remove(name)) {
+                    topic.failures().stream().limit(1).forEach(failure -> refusals.add(Wording.of(name, failure)));
+                }
+            });
+            return waiting.isEmpty();
+        });
+        waiting.forEach(name -> refusals.add(Code.NO_PROGRESS.of(name, "the source has not served the topic within " + FETCH_WAIT_MS / 1000 + " s")));
+    }
+
+    private void tryPush(Plan plan, Map<String, Integer> existing) {
+        List<String> names = plan.admitted();
+        if (names.isEmpty()) {
+            return;
+        }
+        MirrorResponse response = relay.get().planPush(names);
+        refusals.addAll(Finding.failures(response, names));
+        // The groups have been checked above, including those that the node has not synced yet.
+        Finding.warnings(response).stream().filter(warning -> !warning.is(StatusCode.PUSH_DENIED)).forEach(warnings::add);
+        Map<String, Integer> defaults = new HashMap<>();
+        for (TopicResult result : response.topics()) {
+            Objects.requireNonNullElse(result.causes(), List.<Notice>of()).stream()
+                    .filter(cause -> cause.is(StatusCode.PUSH_CREATES))
+                    .forEach(cause -> defaults.put(result.topic(), Integer.parseInt(cause.values().get("replicas"))));
+        }
+        int brokers = target.metadata(List.of()).nodes().size();
+        for (SourceTopic topic : plan.forecast().topics()) {
+            int replicas = existing.getOrDefault(topic.name(), topic.replicas());
+            if (defaults.containsKey(topic.name())) {
+                replicas = Math.max(defaults.get(topic.name()), Math.min(topic.replicas(), brokers));
+                creation(topic, replicas, defaults.get(topic.name())).ifPresent(plan.creations()::add);
+            }
+            if (replicas < topic.replicas()) {
+                warnings.add(Code.FEWER_REPLICAS.of(
+                        topic.name(), "the replication factor is " + topic.replicas() + " on the source, but " + replicas + " on the target"));
+            }
+        }
+    }
+
+    /** Empty if the node can create the topic, which knows neither the source's replication factor nor the configs that depend on it. */
+    static Optional<NewTopic> creation(SourceTopic topic, int replicas, int defaultReplicas) {
+        Map<String, String> configs = new TreeMap<>();
+        int minIsr = Math.min(replicas, Integer.parseInt(topic.configs().getOrDefault(MIN_ISR, "1")));
+        if (minIsr > 1 || topic.overrides().contains(MIN_ISR)) {
+            configs.put(MIN_ISR, Integer.toString(minIsr));
+        }
+        if (topic.overrides().contains(UNCLEAN)) {
+            configs.put(UNCLEAN, topic.configs().get(UNCLEAN));
+        }
+        if (configs.isEmpty() && replicas == defaultReplicas) {
+            return Optional.empty();
+        }
+        // These return if the move is abandoned.
+        Stream.of("cleanup.policy", "retention.ms", "retention.bytes")
+                .filter(topic.overrides()::contains)
+                .forEach(key -> configs.put(key, topic.configs().get(key)));
+        return Optional.of(new NewTopic(topic.name(), topic.partitions().size(), replicas, configs));
+    }
+}

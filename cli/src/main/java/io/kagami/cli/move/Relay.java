@@ -1,0 +1,224 @@
+package io.kagami.cli.move;
+import java.util.Objects;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.Notice;
+import java.util.Collections;
+import io.kagami.protocol.status.CommandText;
+import java.util.Collection;
+import java.util.stream.Stream;
+import java.util.Map;
+import java.util.HashMap;
+import java.util.stream.Collectors;
+import java.util.TreeMap;
+import java.util.List;
+
+import io.kagami.cli.wire.Refused;
+import io.kagami.cli.wire.Wire;
+
+import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.MirrorDefinition;
+import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorDiff;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
+import io.kagami.protocol.ledger.Receipt;
+import io.kagami.cli.wire.Ledger;
+/** The requests to the {@link BufferNode}. One of its mirrors fetches from the source, and the other pushes to the target. */
+final class Relay implements AutoCloseable {
+    private static final String SOURCE = "source";
+    private static final String TARGET = "target";
+    private static final String HANDED_OVER = "HANDED_OVER";
+
+    /**
+     * One topic of the node.
+     *
+     * @param pushState null unless it is pushed
+     */
+    record Topic(boolean paused, List<MirrorPartitionDescription> fetched, String pushState, List<MirrorPartitionDescription> pushed) {
+        static final Topic ABSENT = new Topic(false, List.of(), null, List.of());
+
+        boolean exists() {
+            return !fetched.isEmpty();
+        }
+
+        boolean isPushed() {
+            return pushState != null;
+        }
+
+        boolean isHandedOver() {
+            return HANDED_OVER.equals(pushState);
+        }
+
+        boolean isFetching() {
+            return exists() && fetched.stream().allMatch(partition -> "MIRRORING".equals(partition.state()));
+        }
+
+        /** The failures that no retry will end. */
+        List<Notice> failures() {
+            return Stream.concat(fetched.stream(), pushed.stream())
+                    .filter(partition -> partition.error() != null && partition.retryAttempt() < 0)
+                    .map(partition -> partition.error().with(Notice.SUBJECTS, "partition " + partition.partition()))
+                    .toList();
+        }
+
+        /** Retried failures, and notes. */
+        List<Notice> delays() {
+            return Stream.concat(pushed.stream(), fetched.stream())
+                    .flatMap(partition -> Stream.concat(
+                            Stream.ofNullable(partition.retryAttempt() > 0 ? partition.error() : null),
+                            partition.notes() == null ? Stream.of() : partition.notes().stream()))
+                    .toList();
+        }
+    }
+
+    private final Wire wire;
+    private List<String> preferred = List.of();
+
+    Relay(Wire wire) {
+        this.wire = wire;
+    }
+
+    /** Creates the mirrors, or gives them the present addresses and credentials. */
+    void define(Side source, Side target) {
+        var response = wire.mirrors(
+                PrivateApi.APPLY_CLUSTER_MIRRORS,
+                new ApplyClusterMirrorsRequest(List.of(definition(SOURCE, source), definition(TARGET, target)), false),
+                ApplyClusterMirrorsResponse.class);
+        for (MirrorDiff mirror : response.mirrors()) {
+            if (mirror.errorCode() != 0) {
+                throw new Refused("The client configuration of the " + mirror.mirror() + " cannot be used:\n" + mirror.errorMessage());
+            }
+        }
+        check(response.errorCode(), response.errorMessage());
+    }
+
+    private static MirrorDefinition definition(String name, Side side) {
+        Map<String, String> configs = side.mirrorConfigs();
+        configs.put("salvage", "false");
+        configs.put("config.sync.destructive", "apply");
+        configs.put("acls.exclude", "*");
+        configs.put("logins.exclude", ".*");
+        configs.put("failover.mode", "latest");
+        // The drain syncs them once more.
+        configs.put("groups.sync.interval.ms", "60000");
+        return new MirrorDefinition(name, configs);
+    }
+
+    /** While one of these topics lags, no other is fetched. */
+    void prefer(List<String> topics) {
+        if (!topics.equals(preferred)) {
+            String patterns = topics.stream().map(name -> name.replace(".", "[.]")).collect(Collectors.joining(","));
+            MirrorResponse response = wire.mirrors(
+                    PrivateApi.ALTER_CLUSTER_MIRROR,
+                    new AlterClusterMirrorRequest(SOURCE, Collections.singletonMap("priority.topics", topics.isEmpty() ? null : patterns)),
+                    MirrorResponse.class);
+            check(response.errorCode(), response.errorMessage());
+            preferred = topics;
+        }
+    }
+
+    Map<String, Topic> topics() {
+        Map<String, MirrorDescription> mirrors = wire.describeMirrors(List.of(SOURCE, TARGET)).stream()
+                .collect(Collectors.toMap(MirrorDescription::mirror, mirror -> mirror));
+        Map<String, MirrorTopicDescription> pushes = new HashMap<>();
+        Objects.requireNonNullElse(mirrors.get(TARGET).pushes(), List.<MirrorTopicDescription>of())
+                .forEach(push -> pushes.put(push.topic(), push));
+        Map<String, Topic> topics = new TreeMap<>();
+        for (MirrorTopicDescription topic : mirrors.get(SOURCE).topics()) {
+            MirrorTopicDescription push = pushes.get(topic.topic());
+            topics.put(
+                    topic.topic(),
+                    new Topic(
+                            "PAUSED".equals(topic.desiredState()),
+                            topic.partitions(),
+                            push == null ? null : push.desiredState(),
+                            push == null ? List.of() : push.partitions()));
+        }
+        return topics;
+    }
+
+    MirrorResponse start(Collection<String> topics) {
+        return send(PrivateApi.START_MIRROR_TOPICS, SOURCE, topics, null);
+    }
+
+    MirrorResponse pause(Collection<String> topics) {
+        return send(PrivateApi.PAUSE_MIRROR_TOPICS, SOURCE, topics, null);
+    }
+
+    MirrorResponse resume(Collection<String> topics) {
+        return send(PrivateApi.RESUME_MIRROR_TOPICS, SOURCE, topics, null);
+    }
+
+    /** Retries failed partitions. One that cannot be retried stays failed, which {@link #topics} shows. */
+    void retry(Collection<String> topics) {
+        send(PrivateApi.RECOVER_MIRROR_TOPICS, SOURCE, topics, null);
+        send(PrivateApi.RECOVER_MIRROR_TOPICS, TARGET, topics, null);
+    }
+
+    /** Empties the buffer, and fetches from the source's log start again. */
+    MirrorResponse refetch(Collection<String> topics) {
+        return send(PrivateApi.RECOVER_MIRROR_TOPICS, SOURCE, topics, null, "recopy");
+    }
+
+    /** Drops topics that the source has deleted or recreated. */
+    MirrorResponse followReplacement(Collection<String> topics) {
+        return send(PrivateApi.ACCEPT_MIRROR_TOPICS, SOURCE, topics, null);
+    }
+
+    MirrorResponse planPush(Collection<String> topics) {
+        return send(PrivateApi.PUSH_MIRROR_TOPICS, TARGET, topics, null, "dry-run");
+    }
+
+    MirrorResponse push(Collection<String> topics) {
+        return send(PrivateApi.PUSH_MIRROR_TOPICS, TARGET, topics, null);
+    }
+
+    /** @param force whether the target's configs stay as they are */
+    MirrorResponse endPush(Collection<String> topics, boolean force) {
+        return force
+                ? send(PrivateApi.PUSH_MIRROR_TOPICS, TARGET, topics, null, "off", "force")
+                : send(PrivateApi.PUSH_MIRROR_TOPICS, TARGET, topics, null, "off");
+    }
+
+    /** Syncs the group offsets and configs. It stops nothing. */
+    MirrorResponse drain(Collection<String> topics, long timeoutMs) {
+        return send(PrivateApi.STOP_MIRROR_TOPICS, SOURCE, topics, timeoutMs, "drain");
+    }
+
+    MirrorResponse handOver(Collection<String> topics, long timeoutMs, boolean force) {
+        return force
+                ? send(PrivateApi.HAND_OVER_MIRROR_TOPICS, TARGET, topics, timeoutMs, "force")
+                : send(PrivateApi.HAND_OVER_MIRROR_TOPICS, TARGET, topics, timeoutMs);
+    }
+
+    /** That of each topic's last handover. */
+    Map<String, Receipt> receipts() {
+        Map<String, Receipt> last = new HashMap<>();
+        new Ledger(wire, staleWithoutQuorum -> {}).receipts(TARGET, topic -> true, receipt -> last.put(receipt.topic(), receipt));
+        return last;
+    }
+
+    private MirrorResponse send(PrivateApi api, String mirror, Collection<String> topics, Long timeoutMs, String... options) {
+        if (topics.isEmpty()) {
+            return new MirrorResponse((short) 0, null, List.of(), List.of());
+        }
+        List<String> words = topics.stream().map(CommandText::onlyMatching).toList();
+        return wire.mirrors(
+                api, new MirrorTopicsRequest(mirror, words, List.of(), List.of(options), null, timeoutMs, null), MirrorResponse.class);
+    }
+
+    private static void check(short errorCode, String errorMessage) {
+        if (errorCode != 0) {
+            throw new Refused("The buffer cannot be set up: " + Wording.plain(Wire.sentence(errorCode, errorMessage)));
+        }
+    }
+
+    @Override
+    public void close() {
+        wire.close();
+    }
+}

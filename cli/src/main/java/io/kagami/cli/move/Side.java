@@ -1,0 +1,130 @@
+package io.kagami.cli.move;
+import java.nio.file.Path;
+import io.kagami.protocol.client.ClientOptions;
+import java.util.Collection;
+import org.apache.kafka.common.protocol.ApiKeys;
+import io.kagami.protocol.client.admin.MetadataCalls;
+import io.kagami.cli.file.StoreUpload;
+import java.util.Map;
+import java.util.function.Predicate;
+import io.kagami.protocol.client.ClusterMetadata;
+import java.util.TreeMap;
+import io.kagami.cli.connection.MirrorLogin;
+import java.util.List;
+
+import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.wire.Refused;
+import io.kagami.cli.wire.Wire;
+
+import java.time.Duration;
+/** The source or the target of a move. */
+final class Side implements AutoCloseable {
+    private static final int FRAME_BYTES_MAX = 256 << 20;
+    private static final String REQUEST_TIMEOUT = "request.timeout.ms";
+
+    private final String role;
+    private final String servers;
+    private final Path file;
+    private final String requestTimeoutMs;
+    private final MirrorLogin login;
+    private final Wire wire;
+    private String clusterId;
+
+    /** @param file null for a plaintext cluster */
+    Side(String role, String option, String servers, Path file, Map<String, String> config, Clusters clusters) {
+        this.role = role;
+        this.servers = servers;
+        this.file = file == null ? null : file.toAbsolutePath();
+        this.requestTimeoutMs = config.getOrDefault(REQUEST_TIMEOUT, "30000");
+        this.login = new MirrorLogin(StoreUpload.inline(config));
+        ClientOptions options = new ClientOptions(
+                        List.of(servers.split(",")),
+                        config.getOrDefault("client.id", "kagami-move"),
+                        Duration.ofMillis(Long.parseLong(requestTimeoutMs)),
+                        Duration.ofSeconds(10),
+                        -1,
+                        FRAME_BYTES_MAX)
+                .withSecurity(login.client());
+        this.wire = new Wire(clusters.client(options), options, option);
+    }
+
+    Wire wire() {
+        return wire;
+    }
+
+    MirrorLogin login() {
+        return login;
+    }
+
+    /** Asks the cluster for its ID. */
+    void identify() {
+        try {
+            clusterId = wire.metadata(List.of()).clusterId();
+        } catch (Refused e) {
+            throw new Refused("The " + role + " cannot be used. " + e.getMessage(), e);
+        }
+        if (clusterId == null) {
+            throw new Refused("The " + role + " at " + servers + " reports no cluster ID, so it is too old for a move.");
+        }
+    }
+
+    /** For a cluster that need not respond. */
+    void assume(MoveState.Cluster stored) {
+        clusterId = stored.id();
+    }
+
+    MoveState.Cluster cluster() {
+        return new MoveState.Cluster(clusterId, servers, file);
+    }
+
+    /** @param topics null for all */
+    ClusterMetadata metadata(Collection<String> topics) {
+        ClusterMetadata metadata = wire.metadata(topics);
+        if (!clusterId.equals(metadata.clusterId())) {
+            throw new Refused("Another cluster than the " + role + " now responds at " + servers + ".");
+        }
+        return metadata;
+    }
+
+    /** Those of the topics that exist. */
+    ClusterMetadata existing(Collection<String> topics) {
+        return only(metadata(topics), name -> true);
+    }
+
+    static ClusterMetadata only(ClusterMetadata all, Predicate<String> wanted) {
+        Map<String, ClusterMetadata.Topic> topics = new TreeMap<>(all.topics());
+        topics.values().removeIf(topic -> topic.partitions().isEmpty() || !wanted.test(topic.name()));
+        return new ClusterMetadata(all.clusterId(), all.controllerId(), all.nodes(), topics, all.reliableEpochs());
+    }
+
+    static boolean isUserTopic(ClusterMetadata.Topic topic) {
+        return !topic.internal() && !topic.name().startsWith("__");
+    }
+
+    /** How many brokers know the topic, whose creation or deletion reaches them one by one. */
+long brokersWith(String topic) {
+return metadata(List.of()).nodes().keySet().stream().filter(broker -> wire.call(broker, MetadataCalls.withOperations(List.of(topic))).topics().stream().anyMatch(row -> !row.partitions().isEmpty())).count();
+}
+
+int anyBroker() {
+        return wire.client().lastMetadata().nodes().keySet().iterator().next();
+    }
+
+    boolean supports(ApiKeys api) {
+        return wire.version(anyBroker(), api.id).isPresent();
+    }
+
+    /** The configs with which a mirror reaches this cluster, and no other. Values may be secrets. */
+    Map<String, String> mirrorConfigs() {
+        Map<String, String> configs = new TreeMap<>(login.mirrorConfig());
+        configs.put("bootstrap.servers", servers);
+        configs.put("source.cluster.id", clusterId);
+        configs.put(REQUEST_TIMEOUT, requestTimeoutMs);
+        return configs;
+    }
+
+    @Override
+    public void close() {
+        wire.close();
+    }
+}

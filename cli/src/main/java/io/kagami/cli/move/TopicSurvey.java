@@ -1,0 +1,204 @@
+package io.kagami.cli.move;
+import java.util.Objects;
+import java.util.Optional;
+import org.apache.kafka.common.IsolationLevel;
+import java.util.stream.IntStream;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.MetadataRequestData;
+import java.util.TreeSet;
+import io.kagami.protocol.records.CommitFilter;
+import java.util.LinkedHashSet;
+import org.apache.kafka.common.message.FetchRequestData;
+import io.kagami.protocol.client.admin.ConfigCalls;
+import java.util.Set;
+import org.apache.kafka.common.message.MetadataResponseData;
+import java.util.TreeMap;
+import io.kagami.protocol.records.BatchView;
+import java.util.List;
+import java.util.LinkedHashMap;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.FetchResponseData;
+import java.util.ArrayList;
+import java.util.Map;
+import io.kagami.protocol.records.RecordBatches;
+import java.util.HashMap;
+import io.kagami.protocol.client.ClusterMetadata;
+import org.apache.kafka.common.protocol.Errors;
+
+import io.kagami.cli.wire.Wire;
+
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import io.kagami.protocol.client.admin.ConfigEntry;
+import io.kagami.protocol.client.admin.Result;
+import io.kagami.cli.wire.Offsets;
+import io.kagami.cli.move.Finding.Code;
+/** Reads the configs and sizes of the source's topics, and samples their logs. */
+final class TopicSurvey {
+    private static final int SAMPLE_BYTES = 128 << 10;
+
+    /** Samples in all, unless each partition has only the minimum. */
+    private static final int SAMPLES = 128;
+
+    private static final int PER_PARTITION_MIN = 2;
+    private static final int PER_PARTITION_MAX = 16;
+    private static final int PARTITIONS_AT_ONCE = 64;
+    private static final int TOPICS_AT_ONCE = 500;
+private static final int FETCH_BY_NAME_MAX = 12;
+
+    private final Side source;
+    private final Wire wire;
+    private final Consumer<Finding> refusals;
+    private final Set<String> unreadable = new TreeSet<>();
+
+    TopicSurvey(Side source, Consumer<Finding> refusals) {
+        this.source = source;
+        this.wire = source.wire();
+        this.refusals = refusals;
+    }
+
+    /** Omits the topics that it refuses. */
+    List<SourceTopic> read(ClusterMetadata metadata) {
+        Offsets offsets = new Offsets(wire);
+        Map<TopicPartition, Long> starts = offsets.starts(metadata);
+        Map<TopicPartition, Long> ends = offsets.ends(metadata);
+        Map<TopicPartition, Long> bytes = offsets.bytes(metadata);
+        Map<TopicPartition, LogSample> samples = new HashMap<>();
+        ends.forEach((partition, end) -> {
+            if (starts.containsKey(partition)) {
+                samples.put(partition, new LogSample(starts.get(partition), end, bytes.getOrDefault(partition, -1L)));
+            }
+        });
+        sample(metadata, samples);
+        List<SourceTopic> topics = new ArrayList<>();
+        for (List<String> names : slices(List.copyOf(metadata.topics().keySet()), TOPICS_AT_ONCE)) {
+            var configs = wire.call(source.anyBroker(), ConfigCalls.describe(ConfigCalls.TOPIC, names, null));
+            Map<String, Integer> replicas = replicas(source, names);
+            for (String name : names) {
+                List<LogSample> partitions = IntStream.range(0, metadata.topics().get(name).partitions().size())
+                        .mapToObj(number -> samples.get(new TopicPartition(name, number)))
+                        .toList();
+                Result<List<ConfigEntry>> config = configs.get(name);
+                Optional<Finding> refusal = refusal(name, config, partitions);
+                refusal.ifPresentOrElse(
+                        refusals,
+                        () -> topics.add(new SourceTopic(
+                                name,
+                                replicas.getOrDefault(name, 1),
+                                ConfigEntry.values(config.value()),
+                                ConfigEntry.topicOverrides(config.value()),
+                                partitions)));
+            }
+        }
+        return topics;
+    }
+
+    private Optional<Finding> refusal(String topic, Result<List<ConfigEntry>> configs, List<LogSample> partitions) {
+        List<String> denied = new ArrayList<>(unreadable.contains(topic) ? List.of("READ") : List.of());
+        if (configs.error() == Errors.TOPIC_AUTHORIZATION_FAILED) {
+            denied.add("DESCRIBE_CONFIGS");
+        }
+        if (!denied.isEmpty()) {
+            return Optional.of(Code.SOURCE_DENIES.of(
+                    topic, "the source denies " + String.join(" and ", denied) + " on the topic. Allow that to the principal of --from-config"));
+        } else if (!configs.ok()) {
+            return Optional.of(Code.ERROR.of(topic, "the source does not return the topic's configs: " + configs.reason()));
+        }
+        return partitions.stream().anyMatch(Objects::isNull)
+                ? Optional.of(Code.ERROR.of(topic, "a partition has no leader on the source"))
+                : Optional.empty();
+    }
+
+    /** A reassignment adds replicas to some partitions. */
+    static Map<String, Integer> replicas(Side side, List<String> names) {
+        MetadataRequestData request = new MetadataRequestData()
+                .setAllowAutoTopicCreation(false)
+                .setTopics(names.stream().map(name -> new MetadataRequestData.MetadataRequestTopic().setName(name)).toList());
+        Map<String, Integer> replicas = new HashMap<>();
+        side.wire().ask(side.anyBroker(), request, reply -> (MetadataResponseData) reply.body())
+                .topics()
+                .forEach(topic -> topic.partitions().forEach(row -> replicas.merge(topic.name(), row.replicaNodes().size(), Math::min)));
+        return replicas;
+    }
+
+    /** The first round includes empty partitions, because it also finds the missing ACLs. */
+    private void sample(ClusterMetadata metadata, Map<TopicPartition, LogSample> samples) {
+        long filled = samples.values().stream().filter(sample -> !sample.isComplete()).count();
+        int rounds = (int) Math.max(PER_PARTITION_MIN, Math.min(PER_PARTITION_MAX, SAMPLES / Math.max(1, filled)));
+        for (int left = rounds; left > 0; left--) {
+            Map<Integer, List<TopicPartition>> byLeader = new TreeMap<>();
+            for (ClusterMetadata.Topic topic : metadata.topics().values()) {
+                for (ClusterMetadata.PartitionInfo info : topic.partitions()) {
+                    TopicPartition partition = new TopicPartition(topic.name(), info.partition());
+                    LogSample sample = samples.get(partition);
+                    if (sample != null && (left == rounds || !sample.isComplete())) {
+                        byLeader.computeIfAbsent(info.leader(), leader -> new ArrayList<>()).add(partition);
+                    }
+                }
+            }
+            int samplesLeft = left;
+            byLeader.forEach((leader, partitions) ->
+                    slices(partitions, PARTITIONS_AT_ONCE).forEach(slice -> fetch(metadata, leader, slice, samples, samplesLeft)));
+        }
+    }
+
+    /** A broker exceeds the limit only for the first partition that has records, so those with larger batches are fetched again. */
+    private void fetch(ClusterMetadata metadata, int leader, List<TopicPartition> partitions, Map<TopicPartition, LogSample> samples, int samplesLeft) {
+        Set<TopicPartition> open = new LinkedHashSet<>(partitions);
+        for (int before = Integer.MAX_VALUE; !open.isEmpty() && open.size() < before; ) {
+            before = open.size();
+            Map<String, FetchTopic> topics = new LinkedHashMap<>();
+            Map<Uuid, String> names = new HashMap<>();
+            for (TopicPartition partition : open) {
+                Uuid id = metadata.topics().get(partition.topic()).topicId();
+                names.put(id, partition.topic());
+                topics.computeIfAbsent(partition.topic(), name -> new FetchTopic().setTopic(name).setTopicId(id))
+                        .partitions()
+                        .add(new FetchPartition()
+                                .setPartition(partition.partition())
+                                .setFetchOffset(samples.get(partition).next())
+                                .setPartitionMaxBytes(SAMPLE_BYTES));
+            }
+            FetchRequestData request = new FetchRequestData()
+                    .setIsolationLevel(IsolationLevel.READ_COMMITTED.id())
+                    .setMaxBytes(PARTITIONS_AT_ONCE * SAMPLE_BYTES)
+                    .setTopics(List.copyOf(topics.values()));
+            int versionMax = names.containsKey(Uuid.ZERO_UUID) ? FETCH_BY_NAME_MAX : Short.MAX_VALUE;
+            wire.read(wire.connection(leader).send(request, versionMax), reply -> {
+                for (var topic : ((FetchResponseData) reply.body()).responses()) {
+                    String name = topic.topic().isEmpty() ? names.get(topic.topicId()) : topic.topic();
+                    for (PartitionData data : topic.partitions()) {
+                        TopicPartition partition = new TopicPartition(name, data.partitionIndex());
+                        if (take(name, data, samples.get(partition), samplesLeft)) {
+                            open.remove(partition);
+                        }
+                    }
+                }
+                return open;
+            });
+        }
+    }
+
+    
+
+    /** Returns whether the partition needs no further fetch in this round. */
+    private boolean take(String topic, PartitionData data, LogSample sample, int samplesLeft) {
+        if (data.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()) {
+            unreadable.add(topic);
+        }
+        if (data.errorCode() != 0 || sample.isComplete()) {
+            return true;
+        }
+        List<BatchView> batches = RecordBatches.of(RecordBatches.bytes(data.records()));
+        sample.add(batches, new CommitFilter(Objects.requireNonNullElse(data.abortedTransactions(), List.of())), samplesLeft);
+        return !batches.isEmpty();
+    }
+
+    static <T> List<List<T>> slices(List<T> all, int size) {
+        return IntStream.iterate(0, from -> from < all.size(), from -> from + size)
+                .mapToObj(from -> all.subList(from, Math.min(all.size(), from + size)))
+                .toList();
+    }
+}

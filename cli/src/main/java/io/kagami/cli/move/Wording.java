@@ -1,0 +1,162 @@
+package io.kagami.cli.move;
+import io.kagami.protocol.status.Notice;
+import java.util.EnumSet;
+import java.util.regex.Pattern;
+import java.util.Set;
+import java.util.Optional;
+import io.kagami.protocol.status.StatusCode;
+import java.util.Map;
+import java.util.stream.Stream;
+import java.util.HashMap;
+import io.kagami.protocol.Printable;
+import java.util.function.UnaryOperator;
+import java.util.List;
+import java.util.regex.Matcher;
+
+
+import io.kagami.cli.move.Finding.Fix;
+/** Says in the words of a move what the node has reported. The node's remedies are commands for a cluster that the operator does not have. */
+final class Wording {
+    /** The forecast and the receipt cover these. */
+    private static final Set<StatusCode> COVERED = EnumSet.of(
+            StatusCode.PUSH_CREATES,
+            StatusCode.PUSH_ORIGIN,
+            StatusCode.PUSH_ADDS_PARTITIONS,
+            StatusCode.PUSH_BACKLOG,
+            StatusCode.PUSH_ADVANCES,
+            StatusCode.PUSH_HOLES,
+            StatusCode.PUSH_CONFIGS,
+            StatusCode.PUSH_MARKER_CLIENTS,
+            StatusCode.PUSH_EXCLUDED_CONFIGS,
+            StatusCode.ALREADY_PUSHED,
+            StatusCode.HANDED_OVER,
+            StatusCode.HANDOVER_CONFIGS,
+            StatusCode.HANDOVER_OLDER_RECORDS);
+
+    /** A sentence that names a command of the node. */
+    private static final Pattern COMMAND = Pattern.compile("(?i)(^|[.;] )([^.;]|[.;](?! ))*(`|\\bmirrors \\w+ command| --[a-z])([^.;]|[.;](?! ))*");
+
+    private static final List<Map.Entry<String, String>> TERMS = List.of(
+            Map.entry("the mirror's principal", "the move's principal"),
+            Map.entry("this cluster", "the source"),
+            Map.entry("the destination", "the buffer"),
+            Map.entry("destination", "buffer"),
+            Map.entry("Kagami", "the move"),
+            Map.entry("handover", "finish"),
+            Map.entry("handed over", "finished"),
+            Map.entry("mirrored|pushed", "copied"),
+            Map.entry("mirroring", "copying"),
+            Map.entry("mirror|push", "move"));
+
+    private Wording() {}
+
+    static boolean isPlan(Notice notice) {
+        return COVERED.stream().anyMatch(notice::is) || notice.is(StatusCode.PUSH_ACTIVE_CONSUMERS);
+    }
+
+    static boolean isWarning(Notice notice) {
+        return COVERED.stream().noneMatch(notice::is);
+    }
+
+    static Finding of(String topic, Notice notice) {
+        Optional<StatusCode> known = Stream.of(StatusCode.values()).filter(notice::is).findAny();
+        Fix fix = known.map(Wording::fix).orElse(Fix.NONE);
+        String text = known.map(code -> text(code, notice.values()))
+                .orElseGet(() -> cause(notice));
+        return new Finding(notice.code(), topic, text, fix);
+    }
+
+    /** Only sentences are reworded, because other values may be the names of topics or groups. */
+    private static String cause(Notice notice) {
+        Map<String, String> names = new HashMap<>();
+        Notice masked = notice;
+        for (Map.Entry<String, String> value : notice.values().entrySet()) {
+            if (!Set.of("reason", "detail", "text", "evidence").contains(value.getKey())) {
+                String slot = "slot_" + names.size() + "_";
+                names.put(slot, Printable.text(value.getValue()));
+                masked = masked.with(value.getKey(), slot);
+            }
+        }
+        String text = Pattern.compile("slot_\\d+_")
+                .matcher(plain(masked.cause()))
+                .replaceAll(slot -> Matcher.quoteReplacement(names.getOrDefault(slot.group(), slot.group())));
+        return text.isBlank() ? notice.code() : text;
+    }
+
+    /** Removes the node's commands and terms from a text. */
+    static String plain(String text) {
+        String plain = COMMAND.matcher(text).replaceAll("");
+        for (Map.Entry<String, String> term : TERMS) {
+            plain = plain.replaceAll("(?i)(?<![\\w.-])(" + term.getKey() + ")(?![\\w-]|\\.\\w)", term.getValue());
+        }
+        return plain.replaceFirst("^[.;] ", "");
+    }
+
+    private static Fix fix(StatusCode code) {
+        return switch (code) {
+            case PUSH_FOREIGN_WRITE,
+                    PUSH_DIFFERS,
+                    PUSH_UNVERIFIABLE,
+                    PUSH_TARGET_REPLACED,
+                    PUSH_TARGET_TRUNCATED,
+                    PUSH_TAIL,
+                    PUSH_TOMBSTONES_GONE,
+                    PUSH_HISTORY_MISSING,
+                    PUSH_OTHER_TOPIC,
+                    COMPACTION_GAP,
+                    TOPIC_RECREATED,
+                    SOURCE_OFFSET_DECREASED,
+                    PARTITIONS_REMOVED,
+                    LOGS_DIVERGE,
+                    EMPTY_LOG_DIVERGES,
+                    DIVERGENCE_NOT_LOCATED,
+                    TAIL_DIFFERS,
+                    LOCAL_RECORDS,
+                    NO_ALIGNMENT_POSITION,
+                    EPOCH_DECREASED -> Fix.START_OVER;
+            case TOPIC_DELETED -> Fix.ABANDON;
+            case HANDOVER_TRIAL_COMMITS -> Fix.FORCE;
+            default -> Fix.NONE;
+        };
+    }
+
+    /** Null if the node's own sentence will do. */
+    private static String text(StatusCode code, Map<String, String> values) {
+        UnaryOperator<String> value = name -> Printable.text(values.getOrDefault(name, "?"));
+        return switch (code) {
+            case PUSH_DENIED ->
+                "the target denies " + value.apply("operations") + " on " + value.apply("resource") + ". Allow that to the principal of --to-config";
+            case READ_DENIED -> "the source denies READ on the topic. Allow that to the principal of --from-config";
+            case PUSH_UNSUPPORTED -> "the target needs Apache Kafka 2.8 or later, and message format 2: " + plain(value.apply("reason"));
+            case PUSH_MORE_PARTITIONS ->
+                "the topic has " + value.apply("target") + " partitions on the target, but " + value.apply("partitions")
+                        + " on the source. Delete it on the target, or add the partitions on the source";
+            case PUSH_ACTIVE_WRITERS -> "producers are writing to the target's topic. Stop them; they belong on the source until the move has finished";
+            case PUSH_ACTIVE_CONSUMERS, HANDOVER_TARGET_GROUPS ->
+                "the groups " + value.apply("groups") + " have members on the target. Stop them until the move has finished";
+            case PUSH_OTHER_TOPIC -> "the target uses this name for a topic of its own";
+            case PUSH_CONFIGS_CONFLICT ->
+                "somebody else has set " + value.apply("configs") + " on the target, which would alter the copied records. Undo that";
+            case PUSH_EXCEEDS_RETENTION ->
+                "partition " + value.apply("partition") + " takes about " + value.apply("bytes") + " bytes on the target, so retention.bytes="
+                        + value.apply("limit") + " would delete records there. Raise it on the source";
+            case PUSH_FENCING -> "up to " + value.apply("seconds") + " s for writes that may still reach the target";
+            case PUSH_CONFIGS_KEPT -> "the target's topic keeps the configs of the copy, such as unlimited retention";
+            case TOPIC_DELETED -> "the topic was deleted on the source";
+            case TOPIC_RECREATED, SOURCE_OFFSET_DECREASED, PARTITIONS_REMOVED -> "the topic was deleted and created again on the source";
+            case LOGS_DIVERGE, EMPTY_LOG_DIVERGES, DIVERGENCE_NOT_LOCATED, TAIL_DIFFERS, LOCAL_RECORDS, NO_ALIGNMENT_POSITION, EPOCH_DECREASED ->
+                "the source has lost or replaced records that were already copied, as after an unclean leader election";
+            case COMPACTION_GAP ->
+                "the copy has paused for longer than delete.retention.ms, so the target may keep keys that the source has deleted";
+            case RETENTION_GAP, PUSH_SKIPPED -> "the source has deleted records before they were copied, so neither cluster has them";
+            case HANDOVER_TRIAL_COMMITS -> "somebody has committed offsets for the groups " + value.apply("groups") + " on the target. Stop those consumers. --force replaces their offsets with those of the source";
+            case HANDOVER_COMMIT_FAILED ->
+                "the target refuses the offsets of group " + value.apply("group") + ": " + plain(value.apply("reason"));
+            case NOT_HANDED_OVER -> "the target was not ready within " + value.apply("seconds") + " s";
+            case NOT_DRAINED -> "the source was not confirmed to be idle: " + plain(value.apply("reason"));
+            case HANDOVER_CANCELLED -> "the topic has not finished" + (values.containsKey("reason") ? ": " + plain(value.apply("reason")) : "");
+            case HANDOVER_PENDING -> "the target has not confirmed the last step: " + plain(value.apply("reason"));
+            default -> null;
+        };
+    }
+}
