@@ -20,8 +20,12 @@ public final class PlanLines {
     private static final int LINES_PER_CODE = 5;
 
     /** Codes whose values add up over topics. */
-    private static final Set<StatusCode> COSTS =
-            Set.of(StatusCode.PUSH_BACKLOG, StatusCode.PUSH_ADVANCES, StatusCode.PUSH_HOLES, StatusCode.PUSH_SALVAGED);
+    private static final Set<StatusCode> COSTS = Set.of(
+            StatusCode.PUSH_BACKLOG,
+            StatusCode.PUSH_ADVANCES,
+            StatusCode.PUSH_FILLERS,
+            StatusCode.PUSH_HOLES,
+            StatusCode.PUSH_SALVAGED);
 
     private PlanLines() {}
 

@@ -6,26 +6,62 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * What a push has to write.
+ * What a push has to write, and a forecast of its cost on the target. A node of an earlier format sends 0 for the fields that it lacks.
  *
  * @param leading the offsets below the log start that an empty target is advanced by
- * @param holes the other offsets without a visible record, estimated from samples in a large log
- * @param extrapolatedHoles those of them that no sample has shown; 0 from a node before format 9
+ * @param holes the other offsets without a visible record that become markers, estimated from samples in a large log
+ * @param extrapolatedHoles those of them that no sample has shown; a coordinator of format 9 refuses a push by the rest
+ * @param fillers the offsets without a visible record that become fillers instead; see {@link #withFillers}
+ * @param transactionRate the runs of holes per second that transactions have lately added; in a sum, the highest of one partition
  */
-public record PushCost(long offsets, long bytes, long leading, long holes, long holeRuns, long extrapolatedHoles) {
+public record PushCost(
+        long offsets,
+        long bytes,
+        long leading,
+        long holes,
+        long holeRuns,
+        long extrapolatedHoles,
+        long fillers,
+        long transactionRate) {
     public static final PushCost NONE = new PushCost(0, 0, 0, 0, 0, 0);
 
-    /** Per partition. Each takes a Kafka broker several minutes. */
-    public static final long LEADING_MAX = 1_000_000_000;
-
-    public static final long HOLES_MAX = 10_000_000;
-
     // Measured on Kafka 4.4.
-    private static final double FILLERS_PER_SECOND = 3_500_000;
-    private static final double FILLER_BYTES = 0.59;
+    private static final double LEADING_PER_SECOND = 3_500_000;
+    private static final double LEADING_BYTES = 0.59;
     private static final double MARKERS_PER_SECOND = 21_000;
     private static final double MARKER_REQUESTS_PER_SECOND = 800;
     private static final double MARKER_BYTES = 78;
+    private static final double FILLERS_PER_SECOND = 1_000_000;
+
+    /** Without compression, as in a short gap. */
+    private static final double FILLER_BYTES = 24;
+
+    /** What one partition reaches without network delay. */
+    private static final double TRANSACTIONS_PER_SECOND = 270;
+
+    /** Cheaper markers are not worth a run of the target's cleaner. */
+    private static final double FILLED_SECONDS_MIN = 2;
+
+    /** Of a partition whose holes become markers. */
+    public PushCost(long offsets, long bytes, long leading, long holes, long holeRuns, long extrapolatedHoles) {
+        this(offsets, bytes, leading, holes, holeRuns, extrapolatedHoles, 0, 0);
+    }
+
+    /** Per partition. */
+    public static final long HOLES_MAX = 10_000_000;
+
+    public boolean isTooSparse() {
+        return holes - extrapolatedHoles > HOLES_MAX;
+    }
+
+    public Optional<Notice> refusal(int partition) {
+        if (leading > 1_000_000_000) {
+            return Optional.of(StatusCode.PUSH_START_TOO_HIGH.of(partition, leading, 1_000_000_000));
+        }
+        return isTooSparse()
+                ? Optional.of(StatusCode.PUSH_TOO_SPARSE.of(partition, holes, HOLES_MAX))
+                : Optional.empty();
+    }
 
     public PushCost plus(PushCost other) {
         return new PushCost(
@@ -34,21 +70,43 @@ public record PushCost(long offsets, long bytes, long leading, long holes, long 
                 leading + other.leading,
                 holes + other.holes,
                 holeRuns + other.holeRuns,
-                extrapolatedHoles + other.extrapolatedHoles);
+                extrapolatedHoles + other.extrapolatedHoles,
+                fillers + other.fillers,
+                Math.max(transactionRate, other.transactionRate));
     }
 
-    /** Only counted holes refuse a push, because samples can mislead. */
-    public boolean isTooSparse() {
-        return holes - extrapolatedHoles > HOLES_MAX;
+    public PushCost withLeading(long count) {
+        return new PushCost(offsets, bytes, count, holes, holeRuns, extrapolatedHoles, fillers, transactionRate);
     }
 
-    public Optional<Notice> refusal(int partition) {
-        if (leading > LEADING_MAX) {
-            return Optional.of(StatusCode.PUSH_START_TOO_HIGH.of(partition, leading, LEADING_MAX));
-        }
-        return isTooSparse()
-                ? Optional.of(StatusCode.PUSH_TOO_SPARSE.of(partition, holes, HOLES_MAX))
-                : Optional.empty();
+    public PushCost withTransactionRate(long perSecond) {
+        return new PushCost(offsets, bytes, leading, holes, holeRuns, extrapolatedHoles, fillers, perSecond);
+    }
+
+    /** The cost of one partition of a compacted topic, if the target's cleaner can remove fillers. A few holes still become markers. */
+    public PushCost withFillers() {
+        return prefersFillers(holes, holeRuns)
+                ? new PushCost(offsets, bytes, leading, 0, 0, 0, fillers + holes, transactionRate)
+                : this;
+    }
+
+    /** Whether a partition with so many holes is worth a run of the target's cleaner. */
+    public static boolean prefersFillers(long holes, long runs) {
+        return markerSeconds(holes, runs) >= FILLED_SECONDS_MIN;
+    }
+
+    public static double markerSeconds(long holes, long runs) {
+        return holes / MARKERS_PER_SECOND + runs / MARKER_REQUESTS_PER_SECOND;
+    }
+
+    /** The target's CPU time for all offsets without a visible record. The records themselves are limited by the network. */
+    public double seconds() {
+        return leading / LEADING_PER_SECOND + markerSeconds(holes, holeRuns) + fillers / FILLERS_PER_SECOND;
+    }
+
+    /** All that is written to one replica of the target, including what is deleted or cleaned again. */
+    public long writtenBytes() {
+        return bytes + Math.round(leading * LEADING_BYTES + holes * MARKER_BYTES + fillers * FILLER_BYTES);
     }
 
     /** Markers count towards {@code retention.bytes}, whereas compacted records do not. */
@@ -59,24 +117,36 @@ public record PushCost(long offsets, long bytes, long leading, long holes, long 
                 : Optional.empty();
     }
 
+    /**
+     * Warns if a partition ends transactions faster than a push writes their markers, each of which takes two round trips.
+     *
+     * @param roundTripMs to the target, or 0 if it is unknown
+     */
+    public Optional<Notice> overload(long roundTripMs) {
+        long limit = (long) (1 / (1 / TRANSACTIONS_PER_SECOND + 2 * roundTripMs / 1000.0));
+        return transactionRate > limit
+                ? Optional.of(StatusCode.PUSH_TRANSACTION_RATE.of(transactionRate, limit))
+                : Optional.empty();
+    }
+
     /** The one hole that a stop leaves in each partition costs nothing worth a notice. */
     public List<Notice> notices(int partitions) {
         List<Notice> notices = new ArrayList<>(List.of(StatusCode.PUSH_BACKLOG.of(offsets, rounded(bytes / 1e6))));
         if (leading > 0) {
             notices.add(StatusCode.PUSH_ADVANCES.of(
-                    leading, rounded(leading / FILLERS_PER_SECOND), rounded(leading * FILLER_BYTES / 1e6)));
+                    leading, rounded(leading / LEADING_PER_SECOND), rounded(leading * LEADING_BYTES / 1e6)));
+        }
+        if (fillers > 0) {
+            notices.add(StatusCode.PUSH_FILLERS.of(
+                    fillers, rounded(fillers / FILLERS_PER_SECOND), rounded(fillers * FILLER_BYTES / 1e6)));
         }
         if (holes > partitions) {
             notices.add(StatusCode.PUSH_HOLES.of(holes, holeRuns, holeSeconds(), holeMegabytes()));
         }
-        if (holes > 0) {
+        if (holes + fillers > 0) {
             notices.add(StatusCode.PUSH_MARKER_CLIENTS.of());
         }
         return notices;
-    }
-
-    public PushCost withLeading(long offsets) {
-        return new PushCost(this.offsets, bytes, offsets, holes, holeRuns, extrapolatedHoles);
     }
 
     /** Those of the {@link #notices} whose work takes at least a second. */
@@ -87,7 +157,7 @@ public record PushCost(long offsets, long bytes, long leading, long holes, long 
     }
 
     public String holeSeconds() {
-        return rounded(holes / MARKERS_PER_SECOND + holeRuns / MARKER_REQUESTS_PER_SECOND);
+        return rounded(markerSeconds(holes, holeRuns));
     }
 
     public String holeMegabytes() {

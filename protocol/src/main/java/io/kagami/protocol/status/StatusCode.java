@@ -1173,6 +1173,14 @@ public enum StatusCode {
             DIFFERS,
             "about {offsets} offsets without a visible record (runs: {runs}) become transaction markers, which costs the target"
                     + " about {seconds} s of CPU time and {megabytes} MB, and two round trips per run"),
+    PUSH_FILLERS(
+            DIFFERS,
+            "about {offsets} offsets without a visible record become fillers, which the target's cleaner removes before the handover;"
+                    + " that costs it about {seconds} s of CPU time and up to {megabytes} MB; keep its consumers away until then"),
+    PUSH_TRANSACTION_RATE(
+            DIFFERS,
+            "a partition ends about {rate} transactions per second, and a push writes the markers of about {limit},"
+                    + " so it may not catch up until the applications commit less often or stop"),
     PUSH_CONFIGS(DIFFERS, "until the handover, the target's topic has {configs}"),
     PUSH_HISTORY_DELETED(
             DIFFERS,
