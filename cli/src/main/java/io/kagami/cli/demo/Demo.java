@@ -1,4 +1,5 @@
 package io.kagami.cli.demo;
+import io.kagami.cli.connection.MirrorLogin;
 
 import io.kagami.cli.verify.Verification;
 import io.kagami.cli.verify.VerifyReport;
@@ -70,7 +71,7 @@ public final class Demo implements AutoCloseable {
     public record Plan(
             String source,
             Path commandConfig,
-            SourceSecurity security,
+            MirrorLogin security,
             Path dir,
             Path home,
             String command,

@@ -76,7 +76,7 @@ final class BufferNode implements AutoCloseable {
         configs.put("mirror.state.topic.num.partitions", "1");
         configs.put("mirror.metadata.refresh.interval.ms", "5000");
         // The command's timeout ends the retries.
-        configs.put("mirror.failed.retry.max.attempts", UNBOUNDED);
+        configs.put("mirror.failed.retry.max.attempts", Short.toString(Short.MAX_VALUE));
         configs.put("mirror.failed.retry.max.backoff.ms", "5000");
         // The node must hold whatever the source has accepted.
         configs.put("mirror.fetch.hard.max.bytes", Integer.toString(1 << 30));

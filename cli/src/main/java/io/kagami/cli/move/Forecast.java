@@ -1,4 +1,6 @@
 package io.kagami.cli.move;
+import io.kagami.protocol.status.StatusCode;
+
 import java.util.ArrayList;
 import io.kagami.protocol.status.PushCost;
 import java.util.List;
@@ -33,11 +35,11 @@ record Forecast(List<SourceTopic> topics, long nowMs) {
 
     /** The time in which the target fills the offsets that have no record. */
     static long unusedOffsetsMs(PushCost cost) {
-        return Math.round(1000 * (Double.parseDouble(cost.holeSeconds()) + cost.leading() / 3_500_000.0));
+        return Math.round(1000 * cost.seconds());
     }
 
     static long unusedOffsetsBytes(PushCost cost) {
-        return Math.round(1e6 * Double.parseDouble(cost.holeMegabytes()) + 0.59 * cost.leading());
+        return cost.writtenBytes() - cost.bytes();
     }
 
     /** Those whose oldest records may expire before everything is copied. */
@@ -66,7 +68,7 @@ record Forecast(List<SourceTopic> topics, long nowMs) {
     }
 
     /** Retention wins if it reaches the first record before the copy begins, or the last one before the copy ends. */
-    List<Finding> warnings() {
+    List<Finding> retentionWarnings() {
         List<SourceTopic> urgent = urgent();
         long urgentMs = new Forecast(urgent, nowMs).durationMs();
         List<Finding> warnings = new ArrayList<>();
@@ -81,4 +83,17 @@ record Forecast(List<SourceTopic> topics, long nowMs) {
         }
         return warnings;
     }
+
+/** @param roundTripMs to the target */
+List<Finding> warnings(long roundTripMs) {
+List<Finding> warnings = new ArrayList<>(retentionWarnings());
+for (SourceTopic topic : topics) {
+PushCost cost = cost(topic);
+cost.overload(roundTripMs).ifPresent(notice -> warnings.add(Wording.of(topic.name(), notice)));
+if (cost.holes() + cost.fillers() > 0) {
+warnings.add(Wording.of(topic.name(), StatusCode.PUSH_MARKER_CLIENTS.of()));
+}
+}
+return warnings;
+}
 }

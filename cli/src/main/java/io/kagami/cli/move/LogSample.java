@@ -21,7 +21,9 @@ final class LogSample {
     private double holes;
     private double runs;
     private long oldestMs = -1;
-    private double transactionsPerSecond;
+    
+/** In the latest sample. */
+private double transactionsPerSecond;
 
     /** @param reportedBytes -1 if the broker does not tell */
     LogSample(long start, long end, long reportedBytes) {
@@ -103,12 +105,10 @@ final class LogSample {
         return oldestMs;
     }
 
-    /** In the latest sample. */
-    double transactionsPerSecond() {
-        return transactionsPerSecond;
-    }
+    
 
     PushCost cost(boolean compacted) {
-        return new PushCost(offsets(), bytes(), start, Math.round(holes), Math.round(runs), 0);
-    }
+PushCost cost = new PushCost(offsets(), bytes(), start, Math.round(holes), Math.round(runs), 0).withTransactionRate(Math.round(transactionsPerSecond));
+return compacted ? cost.withFillers() : cost;
+}
 }

@@ -102,7 +102,7 @@ final class MoveScreen {
         if (Forecast.unusedOffsetsMs(cost) >= 1_000) {
             answer.fact(
                     "Gaps",
-                    "the target fills " + Numbers.count(cost.leading() + cost.holes()) + " offsets without a record, which takes about "
+                    "the target fills " + Numbers.count(cost.leading() + cost.holes() + cost.fillers()) + " offsets without a record, which takes about "
                             + Times.duration(Forecast.unusedOffsetsMs(cost)) + " of that time and " + Numbers.bytes(Forecast.unusedOffsetsBytes(cost)));
         }
         answer.fact("Groups", plan.groups().isEmpty() ? "none" : Printable.list(plan.groups(), Printable::of, 5));

@@ -96,7 +96,7 @@ record Outcome(
                     "offsets", cost.offsets(),
                     "bytes", cost.bytes(),
                     "offsetsBelowStart", cost.leading(),
-                    "holes", cost.holes(),
+                    "holes", cost.holes() + cost.fillers(),
                     "existsOnTarget", plan.existing().contains(topic.name()),
                     "copiedFirst", urgent.contains(topic.name())));
         }

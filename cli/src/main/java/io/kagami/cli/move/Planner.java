@@ -75,7 +75,7 @@ final class Planner {
             acls = access.plan(aclTopics, copiesAcls, refusals::add, warnings::add);
             access.missingUsers().ifPresent(warnings::add);
         }
-        warnings.addAll(forecast.warnings());
+        warnings.addAll(forecast.warnings(roundTripMs()));
         Plan plan = new Plan(forecast, new ArrayList<>(), existing.keySet(), groups, acls, refusals, warnings);
         if (refusals.isEmpty() || !whole) {
             fetch(plan.admitted());
@@ -84,7 +84,17 @@ final class Planner {
         return plan;
     }
 
-    private void checkSourceGroups(GroupReader.Listing listing) {
+    private long roundTripMs() {
+long shortest = Long.MAX_VALUE;
+for (int i = 0; i < 3; i++) {
+long beganMs = Pauses.nowMs();
+target.metadata(List.of());
+shortest = Math.min(shortest, Pauses.nowMs() - beganMs);
+}
+return shortest;
+}
+
+private void checkSourceGroups(GroupReader.Listing listing) {
         String remedy = "Allow DESCRIBE on the groups to the principal of --from-config";
         if (!listing.denied().isEmpty()) {
             refusals.add(deniedGroups(listing));

@@ -1,4 +1,5 @@
 package io.kagami.cli.move;
+import java.util.function.ToDoubleFunction;
 import java.util.Objects;
 import org.apache.kafka.common.TopicPartition;
 import io.kagami.protocol.status.Notice;

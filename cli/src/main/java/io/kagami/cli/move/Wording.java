@@ -24,7 +24,7 @@ final class Wording {
             StatusCode.PUSH_ADDS_PARTITIONS,
             StatusCode.PUSH_BACKLOG,
             StatusCode.PUSH_ADVANCES,
-            StatusCode.PUSH_HOLES,
+            StatusCode.PUSH_HOLES,StatusCode.PUSH_FILLERS, StatusCode.PUSH_TRANSACTION_RATE,
             StatusCode.PUSH_CONFIGS,
             StatusCode.PUSH_MARKER_CLIENTS,
             StatusCode.PUSH_EXCLUDED_CONFIGS,
@@ -134,7 +134,8 @@ final class Wording {
             case PUSH_ACTIVE_WRITERS -> "producers are writing to the target's topic. Stop them; they belong on the source until the move has finished";
             case PUSH_ACTIVE_CONSUMERS, HANDOVER_TARGET_GROUPS ->
                 "the groups " + value.apply("groups") + " have members on the target. Stop them until the move has finished";
-            case PUSH_OTHER_TOPIC -> "the target uses this name for a topic of its own";
+            case PUSH_MARKER_CLIENTS -> "the target gets abort markers where offsets have no record. kafka-python 2.0.2 delivers them as records, and @platformatic/kafka 1.35.0 can crash on them";
+case PUSH_OTHER_TOPIC -> "the target uses this name for a topic of its own";
             case PUSH_CONFIGS_CONFLICT ->
                 "somebody else has set " + value.apply("configs") + " on the target, which would alter the copied records. Undo that";
             case PUSH_EXCEEDS_RETENTION ->
