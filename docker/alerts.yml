@@ -205,7 +205,7 @@ groups:
           severity: warning
         annotations:
           summary: "Mirror {{ $labels.mirror }} has stopped pushing {{ $value }} partitions to the other cluster after an error. They cannot be handed over."
-          remedy: "Read the error and its remedy in `kagami mirrors describe --failed -- {{ $labels.mirror }}`. When you have removed the cause, run `kagami mirrors recover --topics=TOPIC -- {{ $labels.mirror }}`."
+          remedy: "Read the error and its remedy in `kagami mirrors describe --failed -- {{ $labels.mirror }}`. When you have removed the cause, run `kagami mirrors recover --topics=TOPIC -- {{ $labels.mirror }}`. If the push belongs to an undo, repeat the undo instead."
 
       - alert: KagamiPushBehind
         expr: max by (job, mirror) (kagami_mirror_push_caught_up_age_seconds) > 120

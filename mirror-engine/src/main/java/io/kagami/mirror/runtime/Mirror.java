@@ -269,10 +269,14 @@ final class Mirror implements MirrorPeers {
                         .isPresent()));
     }
 
-    /** Stores the lag if this node is the coordinator. Thread-safe. */
+    /** Before a shutdown: releases the pushed partitions, and stores the lag if this node is the coordinator. Thread-safe. */
     CompletionStage<Void> checkpoint() {
-        return calls.serve(() ->
-                isCoordinator() ? coordination.coordinator().checkpoint() : CompletableFuture.completedFuture(null));
+        return calls.serve(() -> pushes.release()
+                .thenAcceptBoth(
+                        isCoordinator()
+                                ? coordination.coordinator().checkpoint()
+                                : CompletableFuture.<Void>completedFuture(null),
+                        (released, stored) -> {}));
     }
 
     private LocalTopic ownTopic(String name) {

@@ -63,7 +63,7 @@ import org.slf4j.LoggerFactory;
 /** All mirrors of this broker, one {@link MirrorLoop} each. */
 public final class RunningMirrors implements MirrorEngine, Coordinators {
     private static final Logger LOG = LoggerFactory.getLogger(RunningMirrors.class);
-    private static final long CHECKPOINT_WAIT_MS = 1_000;
+    private static final long CHECKPOINT_WAIT_MS = 3_000;
     private static final long CLOSE_WAIT_MS = 5000;
     /** How long another node may take for a request. */
     private static final long FORWARD_TIMEOUT_MS = 120_000;

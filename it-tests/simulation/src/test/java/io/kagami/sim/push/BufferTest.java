@@ -8,6 +8,7 @@ import static io.kagami.sim.push.RelayWorld.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Map;
@@ -74,6 +75,21 @@ class BufferTest {
             world.mirror.crash(true);
 
             world.awaitRelayed();
+        });
+    }
+
+    @Test
+    void aCleanRestartContinuesWithoutWaitingForEarlierWrites() {
+        simulate(world -> {
+            world.relay();
+            world.mirror.await("the shutdown", world.simulated.nodes().get(0).stop()::isDone);
+            world.write();
+            long stoppedAtMs = world.mirror.nowMs();
+            world.simulated.nodes().get(0).start();
+
+            world.awaitRelayed();
+
+            assertThat(world.mirror.nowMs() - stoppedAtMs).isLessThan(PushProgress.FENCE_MS / 2);
         });
     }
 

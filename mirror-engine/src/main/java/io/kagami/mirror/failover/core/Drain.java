@@ -18,6 +18,10 @@ public record Drain(long sourceEnd, long stillSinceMs, long measuredAtMs) {
     }
 
     public boolean isIdle() {
-        return measuredAtMs - stillSinceMs >= STILL_MS;
+        return isIdleFor(STILL_MS);
+    }
+
+    public boolean isIdleFor(long ms) {
+        return measuredAtMs - stillSinceMs >= ms;
     }
 }

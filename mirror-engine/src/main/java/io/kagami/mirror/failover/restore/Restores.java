@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.failover.restore.core.RefillProgress;
 import io.kagami.mirror.operation.Runner;
@@ -115,6 +116,13 @@ public final class Restores implements Steps<Restores.Next> {
     }
 
     private Optional<RefillProgress> behind(LocalTopic topic, StatusSnapshot statuses) {
+        if (mirror.isBuffer()) {
+            // Its logs cannot catch up before they are pushed, which the mark prevents.
+            return statuses.of(topic.name()).stream()
+                            .allMatch(part -> part.phase() == Phase.MIRRORING && !part.awaitsRecover(topic))
+                    ? Optional.empty()
+                    : Optional.of(RefillProgress.waiting("its logs are being emptied"));
+        }
         return RefillProgress.of(
                 topic,
                 statuses.of(topic.name()),

@@ -98,8 +98,10 @@ final class DrainRun implements Steps<DrainState> {
         this.switchovers = shared.switchovers();
         this.stop = stop;
         this.observed = new DrainRounds(mirror, statuses, Map.of());
+        // A move has watched the source before it drains, and reads it again after its handover.
+        long stillMs = mirror.isBuffer() ? 0 : Drain.STILL_MS;
         DrainState first = DrainState.begin(
-                new DrainState.Times(nowMs(), stop.operation().drainTimeoutMs(), leaders.allowanceMs()));
+                new DrainState.Times(nowMs(), stop.operation().drainTimeoutMs(), leaders.allowanceMs(), stillMs));
         this.runner = new Runner<>(mirror.executor(), stop.operation()::hasEnded, this, first);
     }
 

@@ -236,7 +236,9 @@ final class PushPlan {
                 })
                 .thenCompose(first -> {
                     logs = first;
-                    return peers.flow().delay(QUIET_MS);
+                    // A move repeats its plan, and the push itself finds a writer that begins later.
+                    boolean unused = peers.mirror().isBuffer() && first.stream().allMatch(log -> log.endOffset() == 0);
+                    return peers.flow().delay(unused ? 0 : QUIET_MS);
                 })
                 .thenCompose(later -> requireQuiet())
                 .thenCompose(quiet -> {

@@ -120,7 +120,11 @@ final class PartitionPush {
 
     /** Every command ends the round, so a handover begins with a new check. */
     boolean mayWrite() {
-        return isCurrent() && push.writes() && error() == null && (roundIndex < 0 || roundIndex == push.index());
+        return isCurrent()
+                && !context.isClosing()
+                && push.writes()
+                && error() == null
+                && (roundIndex < 0 || roundIndex == push.index());
     }
 
     private Notice error() {
@@ -129,7 +133,12 @@ final class PartitionPush {
 
     /** Whether it was retired and has nothing left to store. */
     boolean hasEnded() {
-        return retired && roundIndex < 0 && !store.isBusy() && !store.isOwner();
+        return retired && isReleased();
+    }
+
+    /** Whether a successor need not wait for its writes. */
+    boolean isReleased() {
+        return roundIndex < 0 && !store.isBusy() && !store.isOwner();
     }
 
     /** Takes the next step, if one is due. */

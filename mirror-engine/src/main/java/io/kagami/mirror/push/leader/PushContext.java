@@ -35,6 +35,7 @@ final class PushContext {
     private final LogComparer comparer;
     private final Map<Slot, PushConnection> connections = new HashMap<>();
     private final Map<Integer, Integer> lastSlots = new HashMap<>();
+    private boolean closing;
 
     PushContext(LeaderContext mirror, SourceCluster cluster, FlightBudget budget, RangeReader ranges) {
         this.mirror = mirror;
@@ -119,6 +120,15 @@ final class PushContext {
                 }
             }
         }
+    }
+
+    /** Whether the node is shutting down, so that nothing more may be written. */
+    boolean isClosing() {
+        return closing;
+    }
+
+    void beginClosing() {
+        closing = true;
     }
 
     /** Hands out a broker's connections in turn. */

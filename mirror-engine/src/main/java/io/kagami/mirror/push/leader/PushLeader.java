@@ -50,6 +50,7 @@ import org.apache.kafka.common.protocol.Errors;
 /** The entry point of this package: runs the pushed partitions that this node leads for one mirror. Used on the mirror's loop only. */
 public final class PushLeader implements PushCalls {
     static final long TICK_MS = 1_000;
+    private static final long RELEASE_POLL_MS = 20;
 
     private static final int TICKS_PER_IDLE_CHECK = 5;
     private static final int TICKS_PER_CHECKPOINT = 15;
@@ -107,6 +108,19 @@ public final class PushLeader implements PushCalls {
                             }
                         }),
                         () -> retiring.addAll(led.remove(name).values()));
+    }
+
+    /** Ends all writes before a shutdown. Completes when the partitions are released, which spares the next leader its wait. */
+    public CompletableFuture<?> release() {
+        context.beginClosing();
+        List<PartitionPush> parts = Stream.concat(
+                        retiring.stream(), led.values().stream().flatMap(topic -> topic.values().stream()))
+                .toList();
+        parts.forEach(PartitionPush::advance);
+        return context.flow()
+                .iterate(false, any -> parts.stream().allMatch(PartitionPush::isReleased), waiting -> context.flow()
+                        .delay(RELEASE_POLL_MS)
+                        .thenApply(later -> false));
     }
 
     private void tick() {

@@ -24,16 +24,17 @@ public record DrainRound(List<Topic> topics, long requestedAtMs) {
     /** @param obstacles those of the topic as a whole */
     public record Topic(String name, boolean forwarded, List<Notice> obstacles, List<Partition> partitions) {
         /** A forwarded topic need not be idle, because its switch proves the end offsets. */
-        public List<Notice> judge(Map<MirrorPartition, Drain> before, Map<MirrorPartition, Drain> after, long atMs) {
+        public List<Notice> judge(
+                Map<MirrorPartition, Drain> before, Map<MirrorPartition, Drain> after, long atMs, long stillMs) {
             List<Notice> all = new ArrayList<>(obstacles);
             for (Partition part : partitions) {
                 Optional<Notice> obstacle = forwarded ? part.openTransaction() : part.incompleteness();
                 if (obstacle.isEmpty() && !forwarded) {
                     Drain drain = Drain.after(before.get(part.id()), part.end().offset(), atMs);
                     after.put(part.id(), drain);
-                    obstacle = drain.isIdle()
+                    obstacle = drain.isIdleFor(stillMs)
                             ? Optional.empty()
-                            : Optional.of(StatusCode.DRAIN_NOT_IDLE.of(Drain.STILL_MS / 1000));
+                            : Optional.of(StatusCode.DRAIN_NOT_IDLE.of(stillMs / 1000));
                 }
                 obstacle.map(part::about).ifPresent(all::add);
             }

@@ -63,8 +63,15 @@ public record DrainState(
         END
     }
 
-    /** @param allowanceMs the additional time for a request to all leaders of a large mirror */
-    public record Times(long startedAtMs, long timeoutMs, long allowanceMs) {
+    /**
+     * @param allowanceMs the additional time for a request to all leaders of a large mirror
+     * @param stillMs how long the source's end offsets must not change
+     */
+    public record Times(long startedAtMs, long timeoutMs, long allowanceMs, long stillMs) {
+        public Times(long startedAtMs, long timeoutMs, long allowanceMs) {
+            this(startedAtMs, timeoutMs, allowanceMs, Drain.STILL_MS);
+        }
+
         public long deadlineMs() {
             return startedAtMs + timeoutMs;
         }
@@ -101,7 +108,8 @@ public record DrainState(
         Map<String, List<Notice>> waiting = new HashMap<>();
         Map<MirrorPartition, Drain> ends = new HashMap<>();
         observed.topics()
-                .forEach(topic -> waiting.put(topic.name(), topic.judge(round.ends, ends, observed.requestedAtMs())));
+                .forEach(topic -> waiting.put(
+                        topic.name(), topic.judge(round.ends, ends, observed.requestedAtMs(), times.stillMs)));
         waiting.values().removeIf(List::isEmpty);
         List<String> complete = observed.topics().stream()
                 .map(DrainRound.Topic::name)
