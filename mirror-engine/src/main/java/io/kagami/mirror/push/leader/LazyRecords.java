@@ -4,7 +4,7 @@ import io.kagami.log.core.BatchHeader;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.RecordCursor;
 
-/** Steps through the records of one batch. A large batch without gaps is decompressed only when a record's content is needed. Not thread-safe. */
+/** Steps through the records of one batch. A batch without gaps is decompressed only when a record's content is needed. Not thread-safe. */
 final class LazyRecords {
     private final Decompression decompression;
     private final BatchView batch;
@@ -21,8 +21,11 @@ final class LazyRecords {
     LazyRecords(Decompression decompression, BatchView batch) {
         this.decompression = decompression;
         this.batch = batch;
-        this.cursor = Decompression.openIfSmall(batch)
-                .orElseGet(() -> hasNoGaps(batch) ? null : decompression.openLarge(batch));
+        this.cursor = hasNoGaps(batch) ? null : open();
+    }
+
+    private RecordCursor open() {
+        return Decompression.openIfSmall(batch).orElseGet(() -> decompression.openLarge(batch));
     }
 
     static boolean hasNoGaps(BatchView batch) {
@@ -41,7 +44,7 @@ final class LazyRecords {
 
     RecordCursor record() {
         if (cursor == null) {
-            cursor = decompression.openLarge(batch);
+            cursor = open();
             for (int i = 0; i < steps; i++) {
                 cursor.next();
             }
