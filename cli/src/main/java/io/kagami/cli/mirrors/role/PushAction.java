@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
         name = "push",
         customSynopsis = "kagami mirrors push NAME --topics TOPICS [OPTIONS]",
         description = {
-            "Copy writable topics to Kafka at identical offsets.",
+            "Copy topics to Kafka at identical offsets.",
             "The target is the mirror's cluster. The push continues in the background, and clients stay on Kagami until 'kagami mirrors handover'."
         },
         footer = {"  kagami mirrors push prod --topics orders --dry-run", "  kagami mirrors push prod --topics orders"})
