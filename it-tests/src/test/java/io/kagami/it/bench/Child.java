@@ -51,12 +51,16 @@ final class Child implements AutoCloseable {
 
     /** Waits for the exit code 0, and returns the peak RSS in MiB. */
     double awaitSuccess(Duration most) {
+        return awaitExit(0, most);
+    }
+
+    double awaitExit(int exitCode, Duration most) {
         DoubleSummaryStatistics peakMiB = new DoubleSummaryStatistics();
         Wait.until(name + " has ended", most, Duration.ofMillis(50), () -> {
             peakMiB.accept(ProcessUse.peakMiBIfRunning(pid()));
             return !process.isAlive();
         });
-        if (process.exitValue() != 0) {
+        if (process.exitValue() != exitCode) {
             throw failure();
         }
         return peakMiB.getMax();

@@ -117,18 +117,23 @@ final class KagamiServer implements AutoCloseable {
                 new ArrayList<>(List.of(distribution.resolve("bin/kagami").toString()));
         command.addAll(List.of(arguments));
         command.addAll(List.of("--config", dir.resolve("kagami.properties").toString()));
-        Map<String, String> environment = new LinkedHashMap<>();
+        Map<String, String> environment = new LinkedHashMap<>(profiling(options, recording));
         if (heap != null) {
             environment.put("KAGAMI_HEAP_OPTS", "-Xms" + heap + " -Xmx" + heap);
         }
-        if (options.profile()) {
-            Path profiles = Files.createDirectories(options.dir().resolve("profiles"));
-            environment.put(
-                    "KAGAMI_JVM_OPTS",
-                    "-XX:StartFlightRecording=settings=profile,dumponexit=true,filename="
-                            + profiles.resolve(recording + ".jfr"));
-        }
         return Child.start("Kagami", command, environment, dir.resolve("kagami.log"));
+    }
+
+    /** The environment in which the launcher makes a flight recording, if the options ask for one. */
+    static Map<String, String> profiling(Options options, String recording) throws IOException {
+        if (!options.profile()) {
+            return Map.of();
+        }
+        Path profiles = Files.createDirectories(options.dir().resolve("profiles"));
+        return Map.of(
+                "KAGAMI_JVM_OPTS",
+                "-XX:StartFlightRecording=settings=profile,dumponexit=true,filename="
+                        + profiles.resolve(recording + ".jfr"));
     }
 
     KagamiServer awaitServing() {

@@ -110,6 +110,9 @@ final class Targets {
                 TINY,
                 PushRow.LOCAL.name(),
                 PushRow.DISTANT.name(),
+                MoveRow.NONE.name(),
+                MoveRow.ZSTD.name(),
+                MovePauseRow.USUAL.name(),
                 VerifyRow.NAME,
                 ScrubRow.NAME,
                 PRODUCE_16,
@@ -165,6 +168,7 @@ final class Targets {
         longLinks(all);
         logins(all);
         pushes(all);
+        moves(all);
         forwarding(all);
         cuts(all);
         backup(all);
@@ -271,6 +275,31 @@ final class Targets {
         for (PushRow row : PushRow.ALL) {
             all.add(plain(row.name() + " peak RSS", Side.AT_MOST, 384, 384, " MiB", row.name(), "peak RSS MiB"));
         }
+    }
+
+    private static void moves(List<Target> all) {
+        String none = MoveRow.NONE.name();
+        String zstd = MoveRow.ZSTD.name();
+        String pause = MovePauseRow.USUAL.name();
+        String large = MovePauseRow.LARGE.name();
+        all.add(times(none + " MB/s against mm2", Side.AT_LEAST, 1.5, 3, none, "MB/s", Systems.MM2));
+        all.add(times(zstd + " records/s against mm2", Side.AT_LEAST, 3, 8, zstd, "records/s", Systems.MM2));
+        all.add(times(none + " CPU against mm2", Side.AT_MOST, 0.4, 0.2, none, "CPU s/GiB", Systems.MM2));
+        for (String row : List.of(none, large)) {
+            all.add(plain(row + " peak RSS", Side.AT_MOST, 512, 300, " MiB", row, "peak RSS MiB"));
+        }
+        all.add(times(
+                pause + " against the baseline", Side.AT_MOST, 0.3, 0.1, pause, MovePauseRow.PAUSE, Systems.BASELINE));
+        all.add(new Target(
+                large + " against a tenth of the data",
+                Side.AT_MOST,
+                1.3,
+                1.05,
+                "x",
+                results -> combine(
+                        median(results, large, Systems.KAGAMI, MovePauseRow.PAUSE),
+                        median(results, MovePauseRow.SMALL.name(), Systems.KAGAMI, MovePauseRow.PAUSE),
+                        (more, less) -> more / less)));
     }
 
     private static void forwarding(List<Target> all) {

@@ -1,0 +1,70 @@
+package io.kagami.it.bench;
+
+import io.kagami.cli.demo.ForkedKafka;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * How fast a filled topic gets from one Kafka to another. A move's figures are those of the whole command, with its start, its comparison and its
+ * handover. MirrorMaker's are those of its warm worker, from the first record on.
+ */
+record MoveRow(String codec) implements Row {
+    static final MoveRow NONE = new MoveRow("none");
+    static final MoveRow ZSTD = new MoveRow("zstd");
+    static final int PARTITIONS = 6;
+
+    @Override
+    public String name() {
+        return "move-" + codec + "-" + PARTITIONS;
+    }
+
+    @Override
+    public List<String> systems() {
+        return List.of(Systems.KAGAMI, Systems.MM2);
+    }
+
+    @Override
+    public boolean ofTargets() {
+        return true;
+    }
+
+    @Override
+    public List<String> traits() {
+        return List.of(codec, Integer.toString(PARTITIONS));
+    }
+
+    @Override
+    public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
+        String topic = lab.filled(codec, PARTITIONS);
+        long records = lab.options().records();
+        if (lab.needsWarmUp(name())) {
+            // It warms up both brokers, and the launcher creates its class-data archive.
+            move(topic, records, "warm-up", lab);
+            move(topic, records, "warm-up", lab);
+        }
+        if (system.equals(Systems.KAGAMI)) {
+            return move(topic, records, name() + "-" + run, lab);
+        }
+        ForkedKafka target = MoveProcess.fresh(lab, topic, PARTITIONS).target();
+        var route =
+                new WarmMirrorMaker.Route(lab.sourceClient(false), List.of(target.port(1)), topic, PARTITIONS, codec);
+        long logBytes = Directories.logBytes(lab.source().dataOf(1), topic, PARTITIONS);
+        return WarmMirrorMaker.of(lab, route)
+                .measure(new Copying.Whole(records, records, lab.options().recordBytes(), logBytes), List.of());
+    }
+
+    private static Map<String, Double> move(String topic, long records, String label, Lab lab) throws Exception {
+        MoveProcess move = MoveProcess.fresh(lab, topic, PARTITIONS);
+        MoveProcess.Use use = move.run(label, 0, "--finish");
+        move.requireAndClear(records);
+        double bytes = (double) records * lab.options().recordBytes();
+        Map<String, Double> figures = new LinkedHashMap<>();
+        figures.put("MB/s", bytes / 1e6 / use.seconds());
+        figures.put("records/s", records / use.seconds());
+        figures.put("CPU s/GiB", use.cpuSeconds() / (bytes / (1 << 30)));
+        figures.put("peak RSS MiB", use.peakMiB());
+        figures.put("measured s", use.seconds());
+        return figures;
+    }
+}
