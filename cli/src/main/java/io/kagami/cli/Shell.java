@@ -1,5 +1,4 @@
 package io.kagami.cli;
-import io.kagami.cli.move.MoveCommand;
 
 import io.kagami.cli.admin.AdminCommands;
 import io.kagami.cli.bucket.BucketCommand;
@@ -11,6 +10,7 @@ import io.kagami.cli.interactive.CompletionCommand;
 import io.kagami.cli.interactive.ShellCommand;
 import io.kagami.cli.ledger.LedgerCommand;
 import io.kagami.cli.mirrors.MirrorsCommand;
+import io.kagami.cli.move.MoveCommand;
 import io.kagami.cli.salvage.SalvageCommand;
 import io.kagami.cli.salvage.SalvageProduceCommand;
 import io.kagami.cli.storage.StorageCommand;
@@ -74,9 +74,9 @@ public final class Shell implements Callable<Integer> {
                 .addSubcommand(new ServerOptions())
                 .addSubcommand(MirrorsCommand.commandLine(screen, clusters, List.of(arguments)));
         if (!hasChosenCommand(line, arguments)) {
-line.addSubcommand(new MoveCommand(screen, clusters));
-}
-if (!hasChosenCommand(line, arguments)) {
+            line.addSubcommand(new MoveCommand(screen, clusters));
+        }
+        if (!hasChosenCommand(line, arguments)) {
             AdminCommands.commandLines(screen, clusters, List.of(arguments)).forEach(line::addSubcommand);
         }
         if (!hasChosenCommand(line, arguments)) {

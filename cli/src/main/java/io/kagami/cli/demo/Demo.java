@@ -1,6 +1,6 @@
 package io.kagami.cli.demo;
-import io.kagami.cli.connection.MirrorLogin;
 
+import io.kagami.cli.connection.MirrorLogin;
 import io.kagami.cli.verify.Verification;
 import io.kagami.cli.verify.VerifyReport;
 import io.kagami.cli.verify.VerifyScope;

@@ -1,8 +1,7 @@
 package io.kagami.cli.demo;
-import io.kagami.cli.connection.MirrorLogin;
-
 
 import io.kagami.cli.connection.ClientConfig;
+import io.kagami.cli.connection.MirrorLogin;
 import io.kagami.cli.file.FileReason;
 import io.kagami.cli.file.StoreUpload;
 import io.kagami.cli.view.ExitCode;

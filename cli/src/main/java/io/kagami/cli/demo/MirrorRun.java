@@ -1,7 +1,6 @@
 package io.kagami.cli.demo;
+
 import io.kagami.cli.connection.MirrorLogin;
-
-
 import io.kagami.cli.view.MirrorProgress;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Refused;

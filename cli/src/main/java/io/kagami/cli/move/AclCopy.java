@@ -1,32 +1,32 @@
 package io.kagami.cli.move;
-import java.util.Optional;
-import java.util.stream.Collectors;
-import java.util.function.Consumer;
-import java.util.TreeSet;
-import org.apache.kafka.common.protocol.ApiKeys;
-import io.kagami.protocol.acl.AclFilter;
-import java.util.Collection;
-import java.util.Set;
-import java.util.function.Predicate;
-import org.apache.kafka.common.acl.AclOperation;
-import io.kagami.protocol.security.ClientName;
-import io.kagami.protocol.acl.AclResource;
-import java.util.List;
-import java.util.Map;
-import io.kagami.protocol.client.admin.SecurityCalls;
-import org.apache.kafka.common.protocol.Errors;
-import io.kagami.protocol.Printable;
-import io.kagami.protocol.acl.AclMessages;
 
-import io.kagami.protocol.acl.Acl;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
-
-import io.kagami.protocol.client.admin.Result;
 import io.kagami.cli.move.Finding.Code;
 import io.kagami.cli.wire.Acls;
+import io.kagami.cli.wire.Refused;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclFilter;
+import io.kagami.protocol.acl.AclMessages;
+import io.kagami.protocol.acl.AclResource;
+import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.client.admin.SecurityCalls;
+import io.kagami.protocol.security.ClientName;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+
 /** Compares the ACLs and SCRAM users of both clusters, and creates the missing ACLs on the target. */
 record AclCopy(Side source, Side target) {
     private static final int ACLS_AT_ONCE = 1_000;
@@ -40,27 +40,35 @@ record AclCopy(Side source, Side target) {
         Result<AclMessages.Listing> to = list(target);
         Consumer<Finding> problems = copies ? refusals : warnings;
         if (!from.ok()) {
-            problems.accept(Code.SOURCE_DENIES.of(null, "the source's ACLs cannot be listed, which needs DESCRIBE on its cluster"));
+            problems.accept(Code.SOURCE_DENIES.of(
+                    null, "the source's ACLs cannot be listed, which needs DESCRIBE on its cluster"));
             return List.of();
         }
         Set<Acl> missing = relevant(from.value().acls(), topics);
         if (missing.isEmpty()) {
             return List.of();
         } else if (to.error() == Errors.SECURITY_DISABLED) {
-            problems.accept(Code.ACLS_MISSING.of(null, "the source has ACLs, but the target has no authorizer, so every client has full access there"));
+            problems.accept(Code.ACLS_MISSING.of(
+                    null,
+                    "the source has ACLs, but the target has no authorizer, so every client has full access there"));
             return List.of();
         } else if (!to.ok()) {
-            problems.accept(Code.TARGET_DENIES.of(null, "the target's ACLs cannot be listed, which needs DESCRIBE on its cluster"));
+            problems.accept(Code.TARGET_DENIES.of(
+                    null, "the target's ACLs cannot be listed, which needs DESCRIBE on its cluster"));
             return List.of();
         }
         missing.removeAll(to.value().acls());
         if (!missing.isEmpty() && !copies) {
             warnings.accept(Code.ACLS_MISSING.of(
                     null,
-                    "the target lacks " + missing.size() + " of the source's ACLs, such as " + missing.iterator().next() + ". To create them, add --acls"));
+                    "the target lacks " + missing.size() + " of the source's ACLs, such as "
+                            + missing.iterator().next() + ". To create them, add --acls"));
             return List.of();
         } else if (!missing.isEmpty() && !mayAlterCluster()) {
-            refusals.accept(Code.TARGET_DENIES.of(null, "the target denies ALTER on the cluster, which --acls needs. Allow that to the principal of --to-config"));
+            refusals.accept(
+                    Code.TARGET_DENIES.of(
+                            null,
+                            "the target denies ALTER on the cluster, which --acls needs. Allow that to the principal of --to-config"));
         }
         return List.copyOf(missing);
     }
@@ -71,14 +79,17 @@ record AclCopy(Side source, Side target) {
      */
     static Set<Acl> relevant(Collection<Acl> all, Collection<String> topics) {
         Set<Acl> relevant = all.stream()
-                .filter(acl -> acl.type() == AclResource.TOPIC && topics.stream().anyMatch(acl::covers))
+                .filter(acl ->
+                        acl.type() == AclResource.TOPIC && topics.stream().anyMatch(acl::covers))
                 .collect(Collectors.toCollection(TreeSet::new));
         Set<String> principals = relevant.stream().map(Acl::principal).collect(Collectors.toSet());
         all.stream()
                 .filter(acl -> acl.type() == AclResource.GROUP
                         || acl.type() == AclResource.TRANSACTIONAL_ID
                         || (acl.type() == AclResource.CLUSTER && acl.operation() == AclOperation.IDEMPOTENT_WRITE))
-                .filter(acl -> principals.contains(acl.principal()) || principals.contains(Acl.ANY_USER) || acl.principal().equals(Acl.ANY_USER))
+                .filter(acl -> principals.contains(acl.principal())
+                        || principals.contains(Acl.ANY_USER)
+                        || acl.principal().equals(Acl.ANY_USER))
                 .forEach(relevant::add);
         return relevant;
     }
@@ -112,16 +123,21 @@ record AclCopy(Side source, Side target) {
         }
         Result<Map<String, List<String>>> to = target.wire().call(target.anyBroker(), SecurityCalls.scramUsers());
         if (!from.ok() || !to.ok()) {
-            return Optional.of(Code.USERS_MISSING.of(null, "the SCRAM users were not compared, which needs DESCRIBE on both clusters"));
+            return Optional.of(Code.USERS_MISSING.of(
+                    null, "the SCRAM users were not compared, which needs DESCRIBE on both clusters"));
         }
         List<String> missing = from.value().keySet().stream()
-                .filter(user -> !to.value().getOrDefault(user, List.of()).containsAll(from.value().get(user)))
+                .filter(user -> !to.value()
+                        .getOrDefault(user, List.of())
+                        .containsAll(from.value().get(user)))
                 .sorted()
                 .toList();
         return missing.isEmpty()
                 ? Optional.empty()
                 : Optional.of(Code.USERS_MISSING.of(
-                        null, "the target lacks the SCRAM users " + Printable.list(missing, Printable::of, 50) + ". Passwords cannot be copied, so create them there"));
+                        null,
+                        "the target lacks the SCRAM users " + Printable.list(missing, Printable::of, 50)
+                                + ". Passwords cannot be copied, so create them there"));
     }
 
     /**
@@ -130,9 +146,13 @@ record AclCopy(Side source, Side target) {
      * @param copying the topics that nobody else may write to yet
      * @param isOwn whether a principal may be that of the move, which a DENY must not stop
      */
-    static List<Acl> due(Set<Acl> pending, Collection<String> copying, Collection<String> finished, Predicate<String> isOwn) {
-        Predicate<Acl> concernsCopy = acl -> acl.type() == AclResource.TOPIC ? copying.stream().anyMatch(acl::covers) : !copying.isEmpty();
-        List<Acl> heldDenies = pending.stream().filter(acl -> acl.denies() && isOwn.test(acl.principal()) && concernsCopy.test(acl)).toList();
+    static List<Acl> due(
+            Set<Acl> pending, Collection<String> copying, Collection<String> finished, Predicate<String> isOwn) {
+        Predicate<Acl> concernsCopy =
+                acl -> acl.type() == AclResource.TOPIC ? copying.stream().anyMatch(acl::covers) : !copying.isEmpty();
+        List<Acl> heldDenies = pending.stream()
+                .filter(acl -> acl.denies() && isOwn.test(acl.principal()) && concernsCopy.test(acl))
+                .toList();
         Set<Acl> due = new TreeSet<>();
         for (Acl acl : pending) {
             boolean held = heldDenies.contains(acl)
@@ -159,7 +179,9 @@ record AclCopy(Side source, Side target) {
                 pending,
                 copying,
                 finished,
-                principal -> principal.equals(Acl.ANY_USER) || own.map(name -> name.matches(principal.replaceFirst("^User:", ""))).orElse(true));
+                principal -> principal.equals(Acl.ANY_USER)
+                        || own.map(name -> name.matches(principal.replaceFirst("^User:", "")))
+                                .orElse(true));
         for (boolean denies : List.of(true, false)) {
             List<Acl> acls = due.stream().filter(acl -> acl.denies() == denies).toList();
             TopicSurvey.slices(acls, ACLS_AT_ONCE).forEach(slice -> new Acls(target.wire()).create(slice));
@@ -172,9 +194,9 @@ record AclCopy(Side source, Side target) {
 
     private boolean isEverywhere(List<Acl> acls) {
         Wire wire = target.wire();
-        return target.metadata(List.of()).nodes().keySet().stream()
-                .allMatch(broker -> wire.value(wire.call(broker, SecurityCalls.describeAcls(AclFilter.ANY_TYPE)), "Cannot list the ACLs")
-                        .acls()
-                        .containsAll(acls));
+        return target.metadata(List.of()).nodes().keySet().stream().allMatch(broker -> wire.value(
+                        wire.call(broker, SecurityCalls.describeAcls(AclFilter.ANY_TYPE)), "Cannot list the ACLs")
+                .acls()
+                .containsAll(acls));
     }
 }

@@ -1,23 +1,22 @@
 package io.kagami.cli.move;
-import io.kagami.cli.view.TopicNotes;
-import java.util.Collection;
-import java.util.Set;
-import java.util.ArrayList;
-import java.util.Optional;
-import io.kagami.protocol.status.StatusCode;
-import io.kagami.protocol.client.admin.TopicCalls;
-import java.util.Map;
-import java.util.HashMap;
-import io.kagami.protocol.client.ClusterMetadata;
-import java.util.List;
-
-import io.kagami.cli.wire.Wire;
 
 import io.kagami.cli.move.Finding.Code;
-import io.kagami.cli.move.MoveState.Stage;
-import io.kagami.protocol.client.admin.TopicCalls.NewTopic;
-import io.kagami.protocol.client.admin.Result;
+import io.kagami.cli.view.TopicNotes;
+import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.client.admin.TopicCalls;
+import io.kagami.protocol.client.admin.TopicCalls.NewTopic;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
 /** Begins the push of topics: those of the accepted plan, and later those that are new or starting over. A topic that is refused is tried again. */
 final class Admission {
     private static final long RETRY_MS = 3_000;
@@ -40,7 +39,8 @@ final class Admission {
         refusals.keySet().retainAll(Set.copyOf(waiting));
         return waiting.stream()
                 .filter(name -> !refusals.containsKey(name)
-                        || Pauses.nowMs() - refusals.get(name).atMs() >= RETRY_MS * Math.min(10, refusals.get(name).attempts()) / ATTEMPTS_MIN)
+                        || Pauses.nowMs() - refusals.get(name).atMs()
+                                >= RETRY_MS * Math.min(10, refusals.get(name).attempts()) / ATTEMPTS_MIN)
                 .toList();
     }
 
@@ -62,9 +62,13 @@ final class Admission {
         }
         Plan plan = move.planner().plan(metadata, groups, present, state.copiesAcls(), false);
         // The warnings about the whole move were printed with its plan.
-        move.warn(plan.warnings().stream().filter(warning -> warning.topic() != null).toList());
+        move.warn(plan.warnings().stream()
+                .filter(warning -> warning.topic() != null)
+                .toList());
         refuse(present, plan.refusals());
-        List<String> added = plan.admitted().stream().filter(name -> !state.topics().containsKey(name)).toList();
+        List<String> added = plan.admitted().stream()
+                .filter(name -> !state.topics().containsKey(name))
+                .toList();
         if (!added.isEmpty()) {
             move.screen().say("New on the source, and now part of the move: " + TopicNotes.names(added));
         }
@@ -92,21 +96,30 @@ final class Admission {
 
     private Optional<Finding> create(NewTopic topic) {
         Side target = move.target();
-        Result<TopicCalls.Created> result =
-                target.wire().call(target.metadata(List.of()).controllerId(), TopicCalls.create(topic, false, CREATE_MS));
+        Result<TopicCalls.Created> result = target.wire()
+                .call(target.metadata(List.of()).controllerId(), TopicCalls.create(topic, false, CREATE_MS));
         return result.ok()
                 ? Optional.empty()
-                : Optional.of(Code.ERROR.of(topic.name(), "the target has not created the topic: " + Wire.sentence(result.errorCode(), result.message())));
+                : Optional.of(Code.ERROR.of(
+                        topic.name(),
+                        "the target has not created the topic: "
+                                + Wire.sentence(result.errorCode(), result.message())));
     }
 
     private void refuse(Collection<String> names, List<Finding> findings) {
         for (String name : names) {
             List<Finding> own = findings.stream()
-                    .filter(finding -> finding.topic() == null || finding.topic().equals(name))
+                    .filter(finding ->
+                            finding.topic() == null || finding.topic().equals(name))
                     .map(finding -> new Finding(finding.code(), name, finding.text(), finding.fix()))
                     .toList();
             if (!own.isEmpty()) {
-                refusals.put(name, new Refusal(own, refusals.containsKey(name) ? refusals.get(name).attempts() + 1 : 1, Pauses.nowMs()));
+                refusals.put(
+                        name,
+                        new Refusal(
+                                own,
+                                refusals.containsKey(name) ? refusals.get(name).attempts() + 1 : 1,
+                                Pauses.nowMs()));
             }
         }
     }

@@ -1,33 +1,33 @@
 package io.kagami.cli.move;
-import io.kagami.protocol.Causes;
-import java.util.Optional;
-import io.kagami.protocol.security.SecurityKeys;
-import java.util.function.Consumer;
-import io.kagami.cli.connection.MirrorLogin;
-import java.util.concurrent.CompletionException;
-import io.kagami.protocol.command.EmbeddedNode;
-import io.kagami.protocol.platform.Tasks;
-import io.kagami.cli.mirrors.action.OperationWait;
-import java.security.SecureRandom;
-import io.kagami.protocol.security.SecurityPolicy;
-import java.util.TreeMap;
-import io.kagami.protocol.security.ClientSecurity;
-import java.util.List;
-import java.io.UncheckedIOException;
-import java.util.HexFormat;
-import java.util.Map;
-import java.io.IOException;
-import java.util.concurrent.CompletableFuture;
-import io.kagami.protocol.client.ClientOptions;
 
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.connection.MirrorLogin;
+import io.kagami.cli.file.FileReason;
+import io.kagami.cli.mirrors.action.OperationWait;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
-
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.client.ClientOptions;
+import io.kagami.protocol.command.EmbeddedNode;
+import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.security.ClientSecurity;
+import io.kagami.protocol.security.SecurityKeys;
+import io.kagami.protocol.security.SecurityPolicy;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.ServiceLoader;
-import io.kagami.cli.file.FileReason;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+
 /** The node inside the command. It listens on loopback, and only this process knows its password. */
 final class BufferNode implements AutoCloseable {
     static final long BUFFER_BYTES = 512 << 20;
@@ -50,7 +50,8 @@ final class BufferNode implements AutoCloseable {
                     + " free, and a move needs " + Numbers.bytes(ROOM_MIN) + ".");
         }
         Map<String, String> configs = configs(Math.min(bufferBytes, room / 2));
-        logins.forEach(login -> login.brokerConfig().forEach((key, value) -> configs.merge(key, value, (one, other) -> one + "," + other)));
+        logins.forEach(login -> login.brokerConfig()
+                .forEach((key, value) -> configs.merge(key, value, (one, other) -> one + "," + other)));
         running = CompletableFuture.supplyAsync(() -> start(configs, onFatal), Tasks.blocking("move-node"));
     }
 
@@ -67,7 +68,9 @@ final class BufferNode implements AutoCloseable {
         configs.put("log.disk.min.free.bytes", Long.toString(16 << 20));
         configs.put("listeners", "SASL_PLAINTEXT://127.0.0.1:0");
         configs.put("sasl.enabled.mechanisms", "PLAIN");
-        configs.put("listener.name.sasl_plaintext.plain.sasl.jaas.config", PLAIN + login() + " user_move=\"" + password + "\";");
+        configs.put(
+                "listener.name.sasl_plaintext.plain.sasl.jaas.config",
+                PLAIN + login() + " user_move=\"" + password + "\";");
         configs.put("metrics.listener", "");
         configs.put("num.network.threads", "1");
         configs.put("auto.create.topics.enable", "false");
@@ -117,14 +120,28 @@ final class BufferNode implements AutoCloseable {
         try {
             port = running.join().port();
         } catch (CompletionException e) {
-            throw new Refused("The buffer in " + directory.node() + " cannot be opened: " + Causes.of(e).getMessage(), e);
+            throw new Refused(
+                    "The buffer in " + directory.node() + " cannot be opened: "
+                            + Causes.of(e).getMessage(),
+                    e);
         }
         ClientSecurity security = ClientSecurity.of(
-                Map.of(SecurityKeys.PROTOCOL, "SASL_PLAINTEXT", "sasl.mechanism", "PLAIN", "sasl.jaas.config", PLAIN + login() + ";"),
+                Map.of(
+                        SecurityKeys.PROTOCOL,
+                        "SASL_PLAINTEXT",
+                        "sasl.mechanism",
+                        "PLAIN",
+                        "sasl.jaas.config",
+                        PLAIN + login() + ";"),
                 SecurityPolicy.local());
         // The node ends an operation that makes no progress.
         ClientOptions options = new ClientOptions(
-                        List.of("127.0.0.1:" + port), "kagami-move", OperationWait.REQUEST_TIMEOUT, Duration.ofSeconds(30), -1, 256 << 20)
+                        List.of("127.0.0.1:" + port),
+                        "kagami-move",
+                        OperationWait.REQUEST_TIMEOUT,
+                        Duration.ofSeconds(30),
+                        -1,
+                        256 << 20)
                 .withSecurity(security);
         return new Wire(clusters.client(options), options, null);
     }
@@ -134,7 +151,9 @@ final class BufferNode implements AutoCloseable {
     public synchronized void close() {
         if (!closed) {
             closed = true;
-            running.handle((node, failedToStart) -> Optional.ofNullable(node)).join().ifPresent(EmbeddedNode.Running::close);
+            running.handle((node, failedToStart) -> Optional.ofNullable(node))
+                    .join()
+                    .ifPresent(EmbeddedNode.Running::close);
         }
     }
 }

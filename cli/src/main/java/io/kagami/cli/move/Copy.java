@@ -1,29 +1,29 @@
 package io.kagami.cli.move;
-import java.util.Objects;
-import java.util.HashSet;
-import java.util.Optional;
-import io.kagami.protocol.status.StatusCode;
-import java.util.stream.Collectors;
-import java.util.TreeSet;
-import io.kagami.protocol.status.Notice;
-import java.util.Set;
-import java.util.function.Predicate;
-import java.util.TreeMap;
-import java.util.List;
-import java.util.ArrayList;
-import java.util.stream.Stream;
-import java.util.Map;
-import io.kagami.protocol.client.ClusterMetadata;
-import java.util.concurrent.CompletableFuture;
-
-import io.kagami.protocol.command.Times;
-import io.kagami.cli.wire.Refused;
 
 import io.kagami.cli.move.Finding.Code;
 import io.kagami.cli.move.Finding.Fix;
 import io.kagami.cli.move.MoveState.Stage;
 import io.kagami.cli.move.Outcome.State;
 import io.kagami.cli.move.Outcome.Users;
+import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.command.Times;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
 /** Follows the copy until it has caught up, and then until the applications have stopped and the topics are finished. */
 final class Copy {
     private static final long TICK_MS = 100;
@@ -83,7 +83,10 @@ final class Copy {
         }
         lasting.addAll(new StartOver(move).complete());
         Map<String, Relay.Topic> topics = move.relay().topics();
-        move.relay().retry(topics.keySet().stream().filter(name -> !topics.get(name).failures().isEmpty()).toList());
+        move.relay()
+                .retry(topics.keySet().stream()
+                        .filter(name -> !topics.get(name).failures().isEmpty())
+                        .toList());
         move.createAcls(List.of());
         progress = new Progress(Pauses.nowMs());
         while (true) {
@@ -118,25 +121,33 @@ final class Copy {
 
     private Optional<Outcome> round() {
         Predicate<String> selected = request.filters().apply(state.selection());
-        source.refresh(name -> selected.test(name) || state.topics().containsKey(name), finishing && waitingSinceMs != null);
+        source.refresh(
+                name -> selected.test(name) || state.topics().containsKey(name), finishing && waitingSinceMs != null);
         Set<String> open = new TreeSet<>(state.topicsIn(Stage.COPYING));
-        source.topics().stream().filter(name -> selected.test(name) && !state.topics().containsKey(name)).forEach(open::add);
+        source.topics().stream()
+                .filter(name -> selected.test(name) && !state.topics().containsKey(name))
+                .forEach(open::add);
         Map<String, Relay.Topic> topics = admit(open);
-        Progress.Reading reading = progress.update(topics, source.watch().stableEnds(open), this::bytesPerOffset, Pauses.nowMs());
+        Progress.Reading reading =
+                progress.update(topics, source.watch().stableEnds(open), this::bytesPerOffset, Pauses.nowMs());
         List<Finding> failures = failures(topics);
         Set<String> failed = failures.stream().map(Finding::topic).collect(Collectors.toSet());
         move.screen().warn(failures.stream().filter(reported::add).toList());
         prefer(open, failed);
 
         List<String> wanted = open.stream().filter(scope).toList();
-        List<String> active = wanted.stream().filter(name -> !failed.contains(name) && !topics.get(name).isHandedOver()).toList();
-        List<Finding> fatal = failures.stream().filter(failure -> scope.test(failure.topic())).toList();
+        List<String> active = wanted.stream()
+                .filter(name -> !failed.contains(name) && !topics.get(name).isHandedOver())
+                .toList();
+        List<Finding> fatal =
+                failures.stream().filter(failure -> scope.test(failure.topic())).toList();
         if (!active.stream().allMatch(progress::hasCaughtUp)) {
             waitingSinceMs = null;
             List<Finding> delays = delays(topics, active);
             move.screen().copying(open.size(), reading, delays);
             return isOverdue() ? Optional.of(failed(stall(fatal, delays))) : Optional.empty();
-        } else if (!fatal.isEmpty() && (finishing || active.isEmpty() || !move.screen().mayPrompt())) {
+        } else if (!fatal.isEmpty()
+                && (finishing || active.isEmpty() || !move.screen().mayPrompt())) {
             return Optional.of(failed(fatal));
         } else if (active.isEmpty()) {
             return Optional.of(conclude(wanted));
@@ -150,7 +161,9 @@ final class Copy {
     /** Returns the state of each open topic. */
     private Map<String, Relay.Topic> admit(Set<String> open) {
         Map<String, Relay.Topic> all = move.relay().topics();
-        List<String> due = admission.due(open.stream().filter(name -> !all.getOrDefault(name, Relay.Topic.ABSENT).isPushed()).toList());
+        List<String> due = admission.due(open.stream()
+                .filter(name -> !all.getOrDefault(name, Relay.Topic.ABSENT).isPushed())
+                .toList());
         if (!due.isEmpty()) {
             admission.join(due, move.source().existing(due), source.readGroups());
         }
@@ -160,7 +173,9 @@ final class Copy {
     }
 
     private double bytesPerOffset(String topic) {
-        return state.topics().containsKey(topic) ? state.topics().get(topic).bytesPerOffset() : MoveState.BYTES_PER_OFFSET;
+        return state.topics().containsKey(topic)
+                ? state.topics().get(topic).bytesPerOffset()
+                : MoveState.BYTES_PER_OFFSET;
     }
 
     private List<Finding> failures(Map<String, Relay.Topic> topics) {
@@ -185,7 +200,11 @@ final class Copy {
         return names.stream()
                 .filter(name -> !progress.hasCaughtUp(name))
                 .flatMap(name -> topics.get(name).delays().stream()
-                        .filter(note -> Stream.of(StatusCode.RETENTION_GAP, StatusCode.PUSH_SKIPPED, StatusCode.PUSH_OPEN_TRANSACTION).noneMatch(note::is))
+                        .filter(note -> Stream.of(
+                                        StatusCode.RETENTION_GAP,
+                                        StatusCode.PUSH_SKIPPED,
+                                        StatusCode.PUSH_OPEN_TRANSACTION)
+                                .noneMatch(note::is))
                         .limit(1)
                         .map(note -> Wording.of(name, note)))
                 .limit(3)
@@ -195,9 +214,12 @@ final class Copy {
     /** A threatened topic goes first until it has caught up once. A failed one must not hold back the others. */
     private void prefer(Set<String> open, Set<String> failed) {
         open.stream().filter(progress::hasCaughtUp).forEach(everCaughtUp::add);
-        List<String> lagging = open.stream().filter(name -> !failed.contains(name) && !everCaughtUp.contains(name)).toList();
+        List<String> lagging = open.stream()
+                .filter(name -> !failed.contains(name) && !everCaughtUp.contains(name))
+                .toList();
         List<String> urgent = lagging.stream()
-                .filter(name -> state.topics().containsKey(name) && state.topics().get(name).urgent())
+                .filter(name -> state.topics().containsKey(name)
+                        && state.topics().get(name).urgent())
                 .toList();
         move.relay().prefer(urgent.size() == lagging.size() ? List.of() : urgent);
     }
@@ -239,18 +261,25 @@ final class Copy {
         if (!isOverdue()) {
             return Optional.empty();
         }
-        Finding inUse = Code.SOURCE_IN_USE.of(null, "applications still use the source after " + Times.duration(request.timeoutMs()));
-        return Optional.of(move.outcome(State.FAILED, wanted, plan, users, users.isEmpty() ? stall(List.of(), List.of()) : List.of(inUse)));
+        Finding inUse = Code.SOURCE_IN_USE.of(
+                null, "applications still use the source after " + Times.duration(request.timeoutMs()));
+        return Optional.of(move.outcome(
+                State.FAILED, wanted, plan, users, users.isEmpty() ? stall(List.of(), List.of()) : List.of(inUse)));
     }
 
     /** @param handedOver the open topics, which are all handed over */
     private Outcome conclude(List<String> handedOver) {
-        List<Finding> failures = new ArrayList<>(finish.confirm(handedOver, state.topicsIn(Stage.FINISHED).stream().filter(scope).toList()));
-        List<String> finished = state.topicsIn(Stage.FINISHED).stream().filter(scope).toList();
-        List<String> abandoned = state.topicsIn(Stage.ABANDONED).stream().filter(scope).toList();
+        List<Finding> failures = new ArrayList<>(finish.confirm(
+                handedOver,
+                state.topicsIn(Stage.FINISHED).stream().filter(scope).toList()));
+        List<String> finished =
+                state.topicsIn(Stage.FINISHED).stream().filter(scope).toList();
+        List<String> abandoned =
+                state.topicsIn(Stage.ABANDONED).stream().filter(scope).toList();
         // An abandoned topic fails only a command that names it, or that has no other.
         abandoned.stream()
-                .map(name -> Code.ABANDONED.of(name, "its move was abandoned, so its applications must stay on the source", Fix.START_OVER))
+                .map(name -> Code.ABANDONED.of(
+                        name, "its move was abandoned, so its applications must stay on the source", Fix.START_OVER))
                 .forEach(finding -> {
                     if (finished.isEmpty() || request.selection().names().contains(finding.topic())) {
                         failures.add(finding);
@@ -261,20 +290,29 @@ final class Copy {
         if (failures.isEmpty() && finished.isEmpty()) {
             failures.add(Code.NO_TOPIC.of(null, "no topic of the move matches --topics"));
         }
-        return failures.isEmpty() ? move.outcome(State.FINISHED, finished, plan, Users.NONE, List.of()) : failed(failures);
+        return failures.isEmpty()
+                ? move.outcome(State.FINISHED, finished, plan, Users.NONE, List.of())
+                : failed(failures);
     }
 
     private boolean isOverdue() {
-        return Pauses.nowMs() - (waitingSinceMs == null ? progress.advancedAtMs() : waitingSinceMs) > request.timeoutMs();
+        return Pauses.nowMs() - (waitingSinceMs == null ? progress.advancedAtMs() : waitingSinceMs)
+                > request.timeoutMs();
     }
 
     private List<Finding> stall(List<Finding> failures, List<Finding> delays) {
         Finding stalled = Code.NO_PROGRESS.of(null, "there was no progress for " + Times.duration(request.timeoutMs()));
-        return Stream.of(List.of(stalled), failures, delays, setbacks).flatMap(List::stream).toList();
+        return Stream.of(List.of(stalled), failures, delays, setbacks)
+                .flatMap(List::stream)
+                .toList();
     }
 
     private Outcome failed(List<Finding> failures) {
-        List<String> topics = failures.stream().map(Finding::topic).filter(Objects::nonNull).distinct().toList();
+        List<String> topics = failures.stream()
+                .map(Finding::topic)
+                .filter(Objects::nonNull)
+                .distinct()
+                .toList();
         return move.outcome(State.FAILED, topics, plan, Users.NONE, failures);
     }
 }

@@ -1,14 +1,14 @@
 package io.kagami.cli.move;
-import java.util.Objects;
-import io.kagami.protocol.status.Notice;
-import java.util.Collection;
-import java.util.ArrayList;
-import java.util.List;
 
 import io.kagami.cli.wire.Wire;
-
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.Notice;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+
 /**
  * A refusal, a failure or a warning, in the words of a move.
  *
@@ -64,7 +64,8 @@ record Finding(String code, String topic, String text, Fix fix) {
                 found.add(of(result.topic(), result.errorCode(), result.errorMessage()));
             } else if (result.errorCode() != 0) {
                 // The causes of a refused push are followed by its plan.
-                List<Notice> reasons = causes.stream().filter(cause -> !Wording.isPlan(cause)).toList();
+                List<Notice> reasons =
+                        causes.stream().filter(cause -> !Wording.isPlan(cause)).toList();
                 (reasons.isEmpty() ? causes : reasons).forEach(cause -> found.add(Wording.of(result.topic(), cause)));
             }
         }
@@ -79,7 +80,9 @@ record Finding(String code, String topic, String text, Fix fix) {
         List<Finding> found = new ArrayList<>();
         for (TopicResult result : response.topics()) {
             if (result.errorCode() == 0 && result.causes() != null) {
-                result.causes().stream().filter(Wording::isWarning).forEach(cause -> found.add(Wording.of(result.topic(), cause)));
+                result.causes().stream()
+                        .filter(Wording::isWarning)
+                        .forEach(cause -> found.add(Wording.of(result.topic(), cause)));
             }
         }
         Objects.requireNonNullElse(response.notices(), List.<Notice>of()).stream()
@@ -89,7 +92,8 @@ record Finding(String code, String topic, String text, Fix fix) {
     }
 
     private static Finding of(String topic, short errorCode, String message) {
-        return new Finding(Wire.errorName(errorCode), topic, Wording.plain(Wire.sentence(errorCode, message)), Fix.NONE);
+        return new Finding(
+                Wire.errorName(errorCode), topic, Wording.plain(Wire.sentence(errorCode, message)), Fix.NONE);
     }
 
     boolean is(Enum<?> other) {

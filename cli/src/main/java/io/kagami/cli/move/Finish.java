@@ -1,26 +1,26 @@
 package io.kagami.cli.move;
-import org.apache.kafka.common.TopicPartition;
-import java.util.EnumSet;
-import java.util.HashSet;
-import java.util.Set;
-import java.util.ArrayList;
-import java.util.stream.Stream;
-import io.kagami.protocol.status.StatusCode;
-import java.util.Map;
-import java.util.HashMap;
-import io.kagami.protocol.Printable;
-import java.util.TreeMap;
-import java.util.List;
-
-import io.kagami.cli.wire.Refused;
 
 import io.kagami.cli.move.Finding.Code;
 import io.kagami.cli.move.Finding.Fix;
 import io.kagami.cli.move.MoveState.Stage;
-import java.util.function.ToLongBiFunction;
 import io.kagami.cli.wire.Offsets;
-import io.kagami.protocol.ledger.Receipt;
+import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.ToLongBiFunction;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
+
 /** Hands idle topics over to the target, and then checks on both clusters that nothing was left behind. */
 final class Finish {
     /** A drain that has to wait means that the source is in use again, which the next round shows. */
@@ -78,7 +78,9 @@ final class Finish {
         }
         Set<String> known = source.topics();
         source.readAll();
-        if (!positions(topics).equals(drained) || !source.watch().isIdle(topics, !force) || !known.containsAll(source.topics())) {
+        if (!positions(topics).equals(drained)
+                || !source.watch().isIdle(topics, !force)
+                || !known.containsAll(source.topics())) {
             return Attempt.later(List.of());
         }
         move.screen().status("Comparing the rest, and setting the group offsets and configs");
@@ -90,7 +92,9 @@ final class Finish {
             return new Attempt(true, false, List.of());
         }
         drained = null;
-        List<Finding> lasting = failures.stream().filter(failure -> TEMPORARY.stream().noneMatch(failure::is)).toList();
+        List<Finding> lasting = failures.stream()
+                .filter(failure -> TEMPORARY.stream().noneMatch(failure::is))
+                .toList();
         return lasting.isEmpty() ? Attempt.later(failures) : new Attempt(false, true, lasting);
     }
 
@@ -116,14 +120,16 @@ final class Finish {
         List<Finding> failures = new ArrayList<>();
         for (String topic : Stream.concat(handedOver.stream(), earlier.stream()).toList()) {
             Map<TopicPartition, Long> ends = source.watch().ends(List.of(topic));
-            if (!receipts.containsKey(topic) || (ends.isEmpty() && source.topics().contains(topic))) {
+            if (!receipts.containsKey(topic)
+                    || (ends.isEmpty() && source.topics().contains(topic))) {
                 throw new Refused("The end offsets of " + topic + " are not confirmed yet.");
             }
             long late = excess(receipts.get(topic), ends);
             if (late > 0) {
                 failures.add(Code.SOURCE_CHANGED.of(
                         topic,
-                        "the source has received records since the topic was handed to the target, which lacks them (offsets: " + late
+                        "the source has received records since the topic was handed to the target, which lacks them (offsets: "
+                                + late
                                 + "). Stop the producers on the source. Then send those records again, or copy the topic anew",
                         Fix.START_OVER));
             }
@@ -145,7 +151,8 @@ final class Finish {
         receipt.partitions().forEach(partition -> confirmed.put(partition.partition(), partition.endOffset()));
         return ends.entrySet().stream()
                 .filter(end -> end.getKey().topic().equals(receipt.topic()))
-                .mapToLong(end -> Math.max(0, end.getValue() - confirmed.getOrDefault(end.getKey().partition(), 0L)))
+                .mapToLong(end -> Math.max(
+                        0, end.getValue() - confirmed.getOrDefault(end.getKey().partition(), 0L)))
                 .sum();
     }
 
@@ -155,20 +162,25 @@ final class Finish {
         if (expected.isEmpty()) {
             return List.of();
         }
-        Map<String, Map<TopicPartition, Long>> found = offsets(GroupReader.read(move.target().wire(), expected::containsKey), topics);
-        Map<TopicPartition, Long> starts = new Offsets(move.source().wire()).starts(move.source().existing(topics));
-        List<String> different = differences(expected, found, starts, source.watch().ends(topics));
+        Map<String, Map<TopicPartition, Long>> found =
+                offsets(GroupReader.read(move.target().wire(), expected::containsKey), topics);
+        Map<TopicPartition, Long> starts =
+                new Offsets(move.source().wire()).starts(move.source().existing(topics));
+        List<String> different =
+                differences(expected, found, starts, source.watch().ends(topics));
         if (different.isEmpty()) {
             return List.of();
         }
-        String groups = "the groups " + Printable.list(different, Printable::of, 10) + " have other offsets on the source than on the target";
+        String groups = "the groups " + Printable.list(different, Printable::of, 10)
+                + " have other offsets on the source than on the target";
         if (force && own.isEmpty()) {
             move.warn(List.of(Code.OFFSETS_DIFFER.of(null, groups + ", so they may repeat or skip records")));
             return List.of();
         }
         return List.of(Code.OFFSETS_DIFFER.of(
                 null,
-                groups + ". Stop their consumers on both clusters. Then set the source's offsets on the target, and repeat the command; or accept the target's",
+                groups
+                        + ". Stop their consumers on both clusters. Then set the source's offsets on the target, and repeat the command; or accept the target's",
                 Fix.FORCE));
     }
 
@@ -183,7 +195,9 @@ final class Finish {
         return expected.keySet().stream()
                 .filter(group -> expected.get(group).entrySet().stream().anyMatch(offset -> {
                     Long other = found.getOrDefault(group, Map.of()).get(offset.getKey());
-                    return other == null || within.applyAsLong(offset.getKey(), other) != within.applyAsLong(offset.getKey(), offset.getValue());
+                    return other == null
+                            || within.applyAsLong(offset.getKey(), other)
+                                    != within.applyAsLong(offset.getKey(), offset.getValue());
                 }))
                 .sorted()
                 .toList();

@@ -1,12 +1,11 @@
 package io.kagami.cli.move;
-import io.kagami.protocol.status.StatusCode;
-
-import java.util.ArrayList;
-import io.kagami.protocol.status.PushCost;
-import java.util.List;
-
 
 import io.kagami.cli.move.Finding.Code;
+import io.kagami.protocol.status.PushCost;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.List;
+
 /** What the copy of some topics will take, and which of them the source's retention threatens. */
 record Forecast(List<SourceTopic> topics, long nowMs) {
     /** The plan cannot measure the link without writing to the target. */
@@ -18,7 +17,9 @@ record Forecast(List<SourceTopic> topics, long nowMs) {
     private static final long URGENT_MARGIN_MS = 3_600_000;
 
     static PushCost cost(SourceTopic topic) {
-        return topic.partitions().stream().map(sample -> sample.cost(topic.hasPolicy("compact"))).reduce(PushCost.NONE, PushCost::plus);
+        return topic.partitions().stream()
+                .map(sample -> sample.cost(topic.hasPolicy("compact")))
+                .reduce(PushCost.NONE, PushCost::plus);
     }
 
     PushCost cost() {
@@ -58,7 +59,8 @@ record Forecast(List<SourceTopic> topics, long nowMs) {
         long bytes = topic.limit("retention.bytes");
         long ms = topic.limit("retention.ms");
         // The log is assumed to keep growing at its average rate.
-        double bySize = bytes < 0 ? Double.MAX_VALUE : (double) ageMs(log) * (bytes - log.bytes()) / Math.max(1, log.bytes());
+        double bySize =
+                bytes < 0 ? Double.MAX_VALUE : (double) ageMs(log) * (bytes - log.bytes()) / Math.max(1, log.bytes());
         double byTime = ms < 0 ? Double.MAX_VALUE : (double) ms - ageMs(log);
         return (long) Math.max(0, Math.min(bySize, byTime));
     }
@@ -75,25 +77,27 @@ record Forecast(List<SourceTopic> topics, long nowMs) {
         for (SourceTopic topic : urgent) {
             long beginMs = unusedOffsetsMs(PushCost.NONE.withLeading(cost(topic).leading()));
             if (topic.partitions().stream()
-                    .anyMatch(log -> Math.max(beginMs, urgentMs - ageMs(log)) - RETENTION_DELAY_MS > slackMs(topic, log))) {
-                warnings.add(Code.RETENTION_MAY_WIN.of(
-                        topic.name(),
-                        "the source's retention will probably delete records before they are copied. To keep them, raise it there until the move has finished"));
+                    .anyMatch(log ->
+                            Math.max(beginMs, urgentMs - ageMs(log)) - RETENTION_DELAY_MS > slackMs(topic, log))) {
+                warnings.add(
+                        Code.RETENTION_MAY_WIN.of(
+                                topic.name(),
+                                "the source's retention will probably delete records before they are copied. To keep them, raise it there until the move has finished"));
             }
         }
         return warnings;
     }
 
-/** @param roundTripMs to the target */
-List<Finding> warnings(long roundTripMs) {
-List<Finding> warnings = new ArrayList<>(retentionWarnings());
-for (SourceTopic topic : topics) {
-PushCost cost = cost(topic);
-cost.overload(roundTripMs).ifPresent(notice -> warnings.add(Wording.of(topic.name(), notice)));
-if (cost.holes() + cost.fillers() > 0) {
-warnings.add(Wording.of(topic.name(), StatusCode.PUSH_MARKER_CLIENTS.of()));
-}
-}
-return warnings;
-}
+    /** @param roundTripMs to the target */
+    List<Finding> warnings(long roundTripMs) {
+        List<Finding> warnings = new ArrayList<>(retentionWarnings());
+        for (SourceTopic topic : topics) {
+            PushCost cost = cost(topic);
+            cost.overload(roundTripMs).ifPresent(notice -> warnings.add(Wording.of(topic.name(), notice)));
+            if (cost.holes() + cost.fillers() > 0) {
+                warnings.add(Wording.of(topic.name(), StatusCode.PUSH_MARKER_CLIENTS.of()));
+            }
+        }
+        return warnings;
+    }
 }

@@ -1,28 +1,28 @@
 package io.kagami.cli.move;
-import org.apache.kafka.common.TopicPartition;
+
+import io.kagami.cli.wire.Groups;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.admin.Endpoint;
 import io.kagami.protocol.client.admin.GroupCalls;
-import java.util.List;
-import java.util.TreeSet;
+import io.kagami.protocol.client.admin.GroupDescription;
+import io.kagami.protocol.client.admin.GroupOffsetCalls;
+import io.kagami.protocol.client.admin.GroupOffsetCalls.Fetched;
+import io.kagami.protocol.client.admin.Result;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.Map;
-import io.kagami.protocol.Printable;
-import java.util.HashMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
-import io.kagami.protocol.client.admin.GroupOffsetCalls;
 
-import io.kagami.cli.wire.Wire;
-
-import io.kagami.protocol.client.admin.Endpoint;
-import io.kagami.protocol.client.admin.Result;
-import io.kagami.protocol.client.admin.GroupDescription;
-import io.kagami.protocol.client.admin.GroupOffsetCalls.Fetched;
-import io.kagami.cli.wire.Groups;
 /** Reads all groups of a cluster with few round trips. It looks up no coordinator, because that can create the cluster's offsets topic. */
 final class GroupReader {
     private static final int GROUPS_AT_ONCE = 200;
@@ -62,7 +62,8 @@ final class GroupReader {
         groups.list().stream()
                 .filter(listed -> wanted.test(listed.group()))
                 .collect(Collectors.groupingBy(Groups.Listed::coordinator))
-                .forEach((broker, all) -> TopicSurvey.slices(all, GROUPS_AT_ONCE).forEach(slice -> read(wire, broker, slice, listing)));
+                .forEach((broker, all) ->
+                        TopicSurvey.slices(all, GROUPS_AT_ONCE).forEach(slice -> read(wire, broker, slice, listing)));
         return listing;
     }
 
@@ -71,9 +72,11 @@ final class GroupReader {
         Map<String, CompletableFuture<Map<String, Result<List<Fetched>>>>> fetched = new HashMap<>();
         slice.stream()
                 .filter(listed -> !listed.isShare())
-                .forEach(listed -> fetched.put(listed.group(), GroupOffsetCalls.fetch(listed.group(), null, false).sendTo(coordinator)));
-        Map<String, Result<GroupDescription>> described =
-                wire.await(GroupCalls.describe(coordinator, slice.stream().map(Groups.Listed::group).toList()));
+                .forEach(listed -> fetched.put(
+                        listed.group(),
+                        GroupOffsetCalls.fetch(listed.group(), null, false).sendTo(coordinator)));
+        Map<String, Result<GroupDescription>> described = wire.await(GroupCalls.describe(
+                coordinator, slice.stream().map(Groups.Listed::group).toList()));
         for (Groups.Listed listed : slice) {
             String name = listed.group();
             if (described.get(name).error() == Errors.GROUP_AUTHORIZATION_FAILED) {
@@ -83,7 +86,9 @@ final class GroupReader {
             String what = "Cannot read group " + Printable.of(name);
             Map<TopicPartition, Long> offsets = new HashMap<>();
             if (listed.isShare()) {
-                new Groups(wire).positions(name, true).forEach((partition, position) -> offsets.put(partition, position.offset()));
+                new Groups(wire)
+                        .positions(name, true)
+                        .forEach((partition, position) -> offsets.put(partition, position.offset()));
             } else {
                 for (Fetched row : wire.value(wire.await(fetched.get(name)).get(name), what)) {
                     offsets.put(row.partition(), wire.value(row.result(), what).offset());

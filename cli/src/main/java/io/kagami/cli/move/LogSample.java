@@ -1,10 +1,10 @@
 package io.kagami.cli.move;
+
+import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.CommitFilter;
 import io.kagami.protocol.status.PushCost;
 import java.nio.ByteBuffer;
-import io.kagami.protocol.records.BatchView;
 import java.util.List;
-
 
 /** What the batch headers at a few offsets tell about a partition of the source. */
 final class LogSample {
@@ -21,9 +21,9 @@ final class LogSample {
     private double holes;
     private double runs;
     private long oldestMs = -1;
-    
-/** In the latest sample. */
-private double transactionsPerSecond;
+
+    /** In the latest sample. */
+    private double transactionsPerSecond;
 
     /** @param reportedBytes -1 if the broker does not tell */
     LogSample(long start, long end, long reportedBytes) {
@@ -49,15 +49,18 @@ private double transactionsPerSecond;
      */
     void add(List<BatchView> batches, CommitFilter commits, int samplesLeft) {
         long expected = next;
-        long bytes = 0;
+        double bytes = 0;
         long missing = 0;
         long gaps = 0;
         long markers = 0;
         boolean inGap = false;
         for (BatchView batch : batches) {
             long span = batch.lastOffset() + 1 - expected;
-            long visible = !commits.isCommitted(batch) ? 0 : batch.magic() < 2 ? span : Math.min(span, recordCount(batch));
-            bytes += batch.sizeInBytes();
+            // A fetch can begin inside its first batch.
+            double share = Math.min(1, (double) span / (batch.lastOffset() + 1 - batch.baseOffset()));
+            long visible =
+                    !commits.isCommitted(batch) ? 0 : batch.magic() < 2 ? span : Math.round(share * recordCount(batch));
+            bytes += share * batch.sizeInBytes();
             missing += span - visible;
             // Compaction scatters the holes of a batch between its records.
             gaps += visible == 0 ? (inGap ? 0 : 1) : Math.min(visible, span - visible);
@@ -71,7 +74,8 @@ private double transactionsPerSecond;
         if (next == start) {
             oldestMs = batches.get(0).maxTimestamp();
         }
-        long elapsedMs = batches.get(batches.size() - 1).maxTimestamp() - batches.get(0).maxTimestamp();
+        long elapsedMs =
+                batches.get(batches.size() - 1).maxTimestamp() - batches.get(0).maxTimestamp();
         transactionsPerSecond = elapsedMs >= 100 ? markers * 1000.0 / elapsedMs : 0;
         long covered = Math.max(expected - next, (end - next) / samplesLeft);
         double weight = (double) covered / (expected - next);
@@ -105,10 +109,9 @@ private double transactionsPerSecond;
         return oldestMs;
     }
 
-    
-
     PushCost cost(boolean compacted) {
-PushCost cost = new PushCost(offsets(), bytes(), start, Math.round(holes), Math.round(runs), 0).withTransactionRate(Math.round(transactionsPerSecond));
-return compacted ? cost.withFillers() : cost;
-}
+        PushCost cost = new PushCost(offsets(), bytes(), start, Math.round(holes), Math.round(runs), 0)
+                .withTransactionRate(Math.round(transactionsPerSecond));
+        return compacted ? cost.withFillers() : cost;
+    }
 }

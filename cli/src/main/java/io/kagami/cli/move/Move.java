@@ -1,24 +1,23 @@
 package io.kagami.cli.move;
-import io.kagami.cli.view.TopicNotes;
-import java.util.Set;
-import java.util.Optional;
-import java.util.stream.Stream;
-import java.util.Map;
-import io.kagami.cli.view.ExitCode;
-import java.util.function.Predicate;
-import io.kagami.protocol.client.ClusterMetadata;
-import io.kagami.protocol.Printable;
-import java.util.List;
 
 import io.kagami.cli.connection.Clusters;
-import io.kagami.cli.view.Numbers;
-import io.kagami.cli.wire.Refused;
-
 import io.kagami.cli.move.Finding.Code;
-import io.kagami.cli.move.Finding.Fix;
 import io.kagami.cli.move.MoveState.Stage;
 import io.kagami.cli.move.Outcome.State;
+import io.kagami.cli.view.ExitCode;
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.TopicNotes;
+import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.ClusterMetadata;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
 /** One run of the command: checks the clusters, starts the node, and does what the operator has asked for. Each step can be repeated after a crash. */
 final class Move implements AutoCloseable {
     private final MoveRequest request;
@@ -32,7 +31,14 @@ final class Move implements AutoCloseable {
     private Relay relay;
     private Plan plan;
 
-    Move(MoveRequest request, Side source, Side target, MoveDirectory directory, MoveState state, Clusters clusters, MoveScreen screen) {
+    Move(
+            MoveRequest request,
+            Side source,
+            Side target,
+            MoveDirectory directory,
+            MoveState state,
+            Clusters clusters,
+            MoveScreen screen) {
         this.request = request;
         this.state = state;
         this.screen = screen;
@@ -67,7 +73,8 @@ final class Move implements AutoCloseable {
                 return ended.get();
             }
         } else {
-            screen.say("Continuing the move from " + move.source().cluster().servers() + " to " + move.target().cluster().servers() + ".");
+            screen.say("Continuing the move from " + move.source().cluster().servers() + " to "
+                    + move.target().cluster().servers() + ".");
             move.define(selection, state.copiesAcls());
         }
         if (keeps) {
@@ -75,7 +82,10 @@ final class Move implements AutoCloseable {
         }
         Outcome outcome = copy.run(plan);
         if (!outcome.receipts().isEmpty() && outcome.state() == State.FINISHED) {
-            move.directory().writeReceipt(move.outcome(State.FINISHED, state.topicsIn(Stage.FINISHED), null, Outcome.Users.NONE, List.of()).toJson());
+            move.directory()
+                    .writeReceipt(move.outcome(
+                                    State.FINISHED, state.topicsIn(Stage.FINISHED), null, Outcome.Users.NONE, List.of())
+                            .toJson());
         }
         return outcome;
     }
@@ -97,15 +107,21 @@ final class Move implements AutoCloseable {
     }
 
     static Optional<Finding> checkClusters(MoveState.Cluster source, MoveState.Cluster target, MoveState state) {
-        if (state.exists() && !(source.id().equals(state.source().id()) && target.id().equals(state.target().id()))) {
+        if (state.exists()
+                && !(source.id().equals(state.source().id())
+                        && target.id().equals(state.target().id()))) {
             boolean swapped = target.id().equals(state.source().id());
             return Optional.of(Code.OTHER_CLUSTER.of(
                     null,
-                    (swapped ? "--from and --to are swapped" : "these are not the clusters of the directory's move") + ". It moves from "
-                            + state.source().servers() + " (cluster ID " + Printable.of(state.source().id()) + ") to " + state.target().servers()
+                    (swapped ? "--from and --to are swapped" : "these are not the clusters of the directory's move")
+                            + ". It moves from "
+                            + state.source().servers() + " (cluster ID "
+                            + Printable.of(state.source().id()) + ") to "
+                            + state.target().servers()
                             + " (cluster ID " + Printable.of(state.target().id()) + ")"));
         }
-        return Optional.of(Code.SAME_CLUSTER.of(null, "--from and --to are the same cluster, with the ID " + Printable.of(source.id())))
+        return Optional.of(Code.SAME_CLUSTER.of(
+                        null, "--from and --to are the same cluster, with the ID " + Printable.of(source.id())))
                 .filter(same -> source.id().equals(target.id()));
     }
 
@@ -114,16 +130,24 @@ final class Move implements AutoCloseable {
         ClusterMetadata all = move.source().metadata(null);
         Predicate<String> selected = request.filters().apply(selection);
         ClusterMetadata added = Side.only(
-                all, name -> Side.isUserTopic(all.topics().get(name)) && selected.test(name) && !state.topics().containsKey(name));
+                all,
+                name -> Side.isUserTopic(all.topics().get(name))
+                        && selected.test(name)
+                        && !state.topics().containsKey(name));
         List<Finding> unknown = unknownTopics(selection, added.topics().keySet());
         if (!unknown.isEmpty()) {
             return Optional.of(outcome(State.REFUSED, List.of(), unknown));
         }
-        List<String> aclTopics = Stream.concat(added.topics().keySet().stream(), state.topicsIn(Stage.COPYING).stream()).toList();
+        List<String> aclTopics = Stream.concat(added.topics().keySet().stream(), state.topicsIn(Stage.COPYING).stream())
+                .toList();
         boolean acls = request.acls() || state.copiesAcls();
         screen.status("Planning the move of " + Numbers.of(added.topics().size(), "topic"));
         plan = move.planner().plan(added, copy.observe(added), aclTopics, acls, true);
-        screen.plan(move.source().cluster(), move.target().cluster(), plan, state.topics().size());
+        screen.plan(
+                move.source().cluster(),
+                move.target().cluster(),
+                plan,
+                state.topics().size());
         move.warnings().addAll(plan.warnings());
         if (!plan.refusals().isEmpty()) {
             return Optional.of(outcome(State.REFUSED, List.copyOf(added.topics().keySet()), plan.refusals()));
@@ -131,7 +155,9 @@ final class Move implements AutoCloseable {
             return Optional.of(outcome(State.PLANNED, plan.admitted(), List.of()));
         }
         if (!request.yes() && !(plan.admitted().isEmpty() && plan.acls().isEmpty())) {
-            screen.confirm("Kafka cannot undo the writes to the target", "Copy to " + move.target().cluster().servers() + "?");
+            screen.confirm(
+                    "Kafka cannot undo the writes to the target",
+                    "Copy to " + move.target().cluster().servers() + "?");
         }
         move.accept(plan, selection, acls);
         return Optional.empty();
@@ -140,27 +166,36 @@ final class Move implements AutoCloseable {
     private List<Finding> unknownTopics(Selection selection, Set<String> added) {
         Predicate<String> selected = request.filters().apply(selection);
         List<String> missing = selection.names().stream()
-                .filter(name -> selected.test(name) && !added.contains(name) && !state.topics().containsKey(name))
+                .filter(name -> selected.test(name)
+                        && !added.contains(name)
+                        && !state.topics().containsKey(name))
                 .toList();
         if (missing.isEmpty() && !(added.isEmpty() && !state.exists())) {
             return List.of();
         }
         ClusterMetadata onTarget = move.target().metadata(null);
         boolean swapped = onTarget.topics().values().stream()
-                .anyMatch(topic -> Side.isUserTopic(topic) && (missing.isEmpty() ? selected.test(topic.name()) : missing.contains(topic.name())));
+                .anyMatch(topic -> Side.isUserTopic(topic)
+                        && (missing.isEmpty() ? selected.test(topic.name()) : missing.contains(topic.name())));
         String remedy = swapped
                 ? ", but the target has. Check that --from and --to are not swapped"
                 : ". Check --topics, and that the principal of --from-config may describe it";
         return missing.isEmpty()
                 ? List.of(Code.NO_TOPIC.of(null, "the source has no selected topic" + remedy))
-                : missing.stream().map(name -> Code.NO_TOPIC.of(name, "the source has no such topic" + remedy)).toList();
+                : missing.stream()
+                        .map(name -> Code.NO_TOPIC.of(name, "the source has no such topic" + remedy))
+                        .toList();
     }
 
     /** The topics of the move that {@code --topics} picks. */
     private List<String> chosen(Stage... stages) {
         requireKnown();
         Predicate<String> wanted = request.filters().apply(request.selection());
-        List<String> names = Stream.of(stages).flatMap(stage -> state.topicsIn(stage).stream()).filter(wanted).sorted().toList();
+        List<String> names = Stream.of(stages)
+                .flatMap(stage -> state.topicsIn(stage).stream())
+                .filter(wanted)
+                .sorted()
+                .toList();
         if (names.isEmpty() && !request.abandon()) {
             throw new Refused("No topic of the move matches --topics. Nothing was changed.");
         }
@@ -195,12 +230,16 @@ final class Move implements AutoCloseable {
         Map<String, Relay.Topic> topics = relay().topics();
         // A finish that was not confirmed has restored the configs already.
         List<String> pushed = names.stream()
-                .filter(name -> topics.containsKey(name) && topics.get(name).isPushed() && !topics.get(name).isHandedOver())
+                .filter(name -> topics.containsKey(name)
+                        && topics.get(name).isPushed()
+                        && !topics.get(name).isHandedOver())
                 .toList();
         MirrorResponse response = relay().endPush(pushed, request.force());
         List<Finding> failures = Finding.failures(response, pushed);
         move.warn(Finding.warnings(response));
-        List<String> ended = names.stream().filter(name -> failures.stream().noneMatch(failure -> name.equals(failure.topic()))).toList();
+        List<String> ended = names.stream()
+                .filter(name -> failures.stream().noneMatch(failure -> name.equals(failure.topic())))
+                .toList();
         move.setStage(ended, Stage.ABANDONED);
         move.stopFetching(ended);
         return outcome(failures.isEmpty() ? State.ABANDONED : State.FAILED, ended, failures);
@@ -216,7 +255,8 @@ final class Move implements AutoCloseable {
                 request.dryRun() ? BufferNode.DRY_RUN_BYTES : BufferNode.BUFFER_BYTES,
                 List.of(move.source().login(), move.target().login()),
                 what -> {
-                    screen.abort("The move has stopped because " + what + "; see " + move.directory().log() + ".");
+                    screen.abort("The move has stopped because " + what + "; see "
+                            + move.directory().log() + ".");
                     Runtime.getRuntime().halt(ExitCode.FAILED);
                 });
     }
@@ -234,7 +274,10 @@ final class Move implements AutoCloseable {
 
     private void interrupt() {
         interrupted = true;
-        screen.abort(state.exists() && !request.dryRun() ? "Interrupted. The same command continues the move." : "Interrupted. Nothing was changed.");
+        screen.abort(
+                state.exists() && !request.dryRun()
+                        ? "Interrupted. The same command continues the move."
+                        : "Interrupted. Nothing was changed.");
         if (node != null) {
             node.close();
         }

@@ -1,22 +1,22 @@
 package io.kagami.cli.move;
-import java.nio.file.Path;
-import io.kagami.cli.option.TimeoutConverter;
+
 import io.kagami.cli.connection.ClientConfig;
-import java.util.Map;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParameterException;
-import java.util.concurrent.Callable;
-import picocli.CommandLine.Spec;
-import picocli.CommandLine.Mixin;
-import io.kagami.cli.option.TopicOptions;
-
-import io.kagami.cli.view.Screen;
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.option.TimeoutConverter;
+import io.kagami.cli.option.TopicOptions;
+import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Refused;
-
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Command;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
 /** {@code kagami move}: checks the options, and runs one {@link Move}. */
 @Command(
         name = "move",
@@ -35,7 +35,10 @@ import java.time.Duration;
             "  kagami move --dir ./move --finish --topics orders,payments"
         })
 public final class MoveCommand implements Callable<Integer> {
-    @Option(names = "--dir", paramLabel = "DIR", description = "Directory for the move's state and a buffer of up to 512 MiB.")
+    @Option(
+            names = "--dir",
+            paramLabel = "DIR",
+            description = "Directory for the move's state and a buffer of up to 512 MiB.")
     private Path dir;
 
     @Option(names = "--from", paramLabel = "HOST:PORT", description = "Bootstrap servers of the source.")
@@ -44,7 +47,10 @@ public final class MoveCommand implements Callable<Integer> {
     @Option(names = "--to", paramLabel = "HOST:PORT", description = "Bootstrap servers of the target.")
     private String to;
 
-    @Option(names = "--from-config", paramLabel = "FILE", description = "Client properties for the source, such as TLS and SASL settings.")
+    @Option(
+            names = "--from-config",
+            paramLabel = "FILE",
+            description = "Client properties for the source, such as TLS and SASL settings.")
     private Path fromConfig;
 
     @Option(names = "--to-config", paramLabel = "FILE", description = "Client properties for the target.")
@@ -62,7 +68,10 @@ public final class MoveCommand implements Callable<Integer> {
     @Option(names = "--yes", description = "Accept the plan without a prompt. Required without a terminal.")
     private boolean yes;
 
-    @Option(names = "--finish", description = "Wait until the applications have stopped, and switch to the target. --topics finishes only those.")
+    @Option(
+            names = "--finish",
+            description =
+                    "Wait until the applications have stopped, and switch to the target. --topics finishes only those.")
     private boolean finish;
 
     @Option(names = "--abandon", description = "End the move, or that of --topics, and restore the target's configs.")
@@ -73,7 +82,8 @@ public final class MoveCommand implements Callable<Integer> {
 
     @Option(
             names = "--force",
-            description = "Finish although groups have members on the source or other offsets on the target. With --abandon, do not wait for the target.")
+            description =
+                    "Finish although groups have members on the source or other offsets on the target. With --abandon, do not wait for the target.")
     private boolean force;
 
     @Option(
@@ -100,8 +110,12 @@ public final class MoveCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         require(dir != null || dryRun, "--dir is missing: specify a directory for the move");
-        require(!abandon || !(finish || startOver || acls), "--abandon cannot be used with --finish, --start-over or --acls");
-        require(!dryRun || !(abandon || startOver), "--dry-run cannot be used with --abandon or --start-over, which ask before they act");
+        require(
+                !abandon || !(finish || startOver || acls),
+                "--abandon cannot be used with --finish, --start-over or --acls");
+        require(
+                !dryRun || !(abandon || startOver),
+                "--dry-run cannot be used with --abandon or --start-over, which ask before they act");
         require(!force || finish || abandon, "--force requires --finish or --abandon");
         require(!startOver || !topics.topics().isEmpty(), "--start-over requires --topics");
         Selection selection = new Selection(topics.topics(), topics.exclude());
@@ -109,12 +123,23 @@ public final class MoveCommand implements Callable<Integer> {
         MoveScreen view = new MoveScreen(screen, json, dir);
         try (MoveDirectory directory = dryRun ? MoveDirectory.scratch() : MoveDirectory.lock(dir)) {
             MoveState state = dir == null ? new MoveState() : MoveDirectory.read(dir);
-            require(state.exists() || !(abandon || startOver), dir + " has no move; specify the directory that it was started with");
+            require(
+                    state.exists() || !(abandon || startOver),
+                    dir + " has no move; specify the directory that it was started with");
             if (!state.exists()) {
                 topics.requireTopics();
             }
             MoveRequest request = new MoveRequest(
-                    selection, each -> each.filter(spec), acls, dryRun, yes, finish, abandon, startOver, force, timeout.toMillis());
+                    selection,
+                    each -> each.filter(spec),
+                    acls,
+                    dryRun,
+                    yes,
+                    finish,
+                    abandon,
+                    startOver,
+                    force,
+                    timeout.toMillis());
             try (Side source = side("source", "--from", from, fromConfig, state.source());
                     Side target = side("target", "--to", to, toConfig, state.target());
                     Move move = new Move(request, source, target, directory, state, clusters, view)) {

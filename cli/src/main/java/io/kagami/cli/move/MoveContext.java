@@ -1,18 +1,18 @@
 package io.kagami.cli.move;
-import java.util.Objects;
-import java.util.TreeSet;
-import java.util.Collection;
-import java.util.Set;
-import java.util.Map;
-import java.util.LinkedHashSet;
-import java.util.function.Supplier;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import java.util.List;
-
 
 import io.kagami.cli.move.MoveState.Stage;
 import io.kagami.protocol.ledger.Receipt;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
 /** What the steps of one command share, and the changes to the stored state. */
 final class MoveContext {
     private final Side source;
@@ -23,7 +23,13 @@ final class MoveContext {
     private final MoveScreen screen;
     private final Set<Finding> warnings = new LinkedHashSet<>();
 
-    MoveContext(Side source, Side target, MoveDirectory directory, MoveState state, Supplier<Relay> relay, MoveScreen screen) {
+    MoveContext(
+            Side source,
+            Side target,
+            MoveDirectory directory,
+            MoveState state,
+            Supplier<Relay> relay,
+            MoveScreen screen) {
         this.source = source;
         this.target = target;
         this.directory = directory;
@@ -79,11 +85,16 @@ final class MoveContext {
     /** Stores the plan's topics. Nothing is written to the target for a topic that is not stored. */
     void accept(Plan plan, Selection selection, boolean copiesAcls) {
         Set<String> admitted = Set.copyOf(plan.admitted());
-        Set<String> urgent = plan.forecast().urgent().stream().map(SourceTopic::name).collect(Collectors.toSet());
+        Set<String> urgent =
+                plan.forecast().urgent().stream().map(SourceTopic::name).collect(Collectors.toSet());
         for (SourceTopic topic : plan.forecast().topics()) {
             if (admitted.contains(topic.name())) {
-                double bytesPerOffset = topic.bytes() == 0 ? MoveState.BYTES_PER_OFFSET : (double) topic.bytes() / topic.offsets();
-                state.topics().put(topic.name(), new MoveState.Topic(Stage.COPYING, bytesPerOffset, urgent.contains(topic.name())));
+                double bytesPerOffset =
+                        topic.bytes() == 0 ? MoveState.BYTES_PER_OFFSET : (double) topic.bytes() / topic.offsets();
+                state.topics()
+                        .put(
+                                topic.name(),
+                                new MoveState.Topic(Stage.COPYING, bytesPerOffset, urgent.contains(topic.name())));
             }
         }
         state.pendingAcls().addAll(plan.acls());
@@ -100,7 +111,9 @@ final class MoveContext {
         if (!state.pendingAcls().isEmpty()) {
             Set<String> finished = new TreeSet<>(finishing);
             finished.addAll(state.topicsIn(Stage.FINISHED));
-            List<String> others = state.topics().keySet().stream().filter(name -> !finished.contains(name)).toList();
+            List<String> others = state.topics().keySet().stream()
+                    .filter(name -> !finished.contains(name))
+                    .toList();
             new AclCopy(source, target).create(state.pendingAcls(), others, finished);
             directory.write(state);
         }
@@ -108,7 +121,9 @@ final class MoveContext {
 
     void stopFetching(Collection<String> names) {
         Map<String, Relay.Topic> topics = relay().topics();
-        List<String> fetched = names.stream().filter(name -> topics.containsKey(name) && !topics.get(name).paused()).toList();
+        List<String> fetched = names.stream()
+                .filter(name -> topics.containsKey(name) && !topics.get(name).paused())
+                .toList();
         warn(Finding.failures(relay().pause(fetched), fetched));
     }
 
@@ -119,7 +134,9 @@ final class MoveContext {
                 source.cluster(),
                 target.cluster(),
                 topics,
-                state.topicsIn(Stage.COPYING).stream().filter(Predicate.not(Set.copyOf(topics)::contains)).toList(),
+                state.topicsIn(Stage.COPYING).stream()
+                        .filter(Predicate.not(Set.copyOf(topics)::contains))
+                        .toList(),
                 plan,
                 topics.stream().map(receipts::get).filter(Objects::nonNull).toList(),
                 users,

@@ -1,21 +1,21 @@
 package io.kagami.cli.move;
-import java.nio.channels.FileChannel;
-import java.util.Comparator;
-import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.Files;
-import java.util.stream.Stream;
-import java.util.Map;
-import java.nio.file.NoSuchFileException;
-import java.io.IOException;
-import java.nio.file.StandardOpenOption;
-
-import io.kagami.cli.view.Json;
-import io.kagami.cli.wire.Refused;
 
 import io.kagami.cli.file.FileReason;
-import java.nio.file.attribute.PosixFilePermissions;
+import io.kagami.cli.view.Json;
+import io.kagami.cli.wire.Refused;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.stream.Stream;
+
 /** The files of a move. One command at a time has them, and only their owner can read them, because they include records and credentials. */
 final class MoveDirectory implements AutoCloseable {
     private static final String LOCK = "move.lock";
@@ -47,10 +47,12 @@ final class MoveDirectory implements AutoCloseable {
         try {
             Files.createDirectories(path);
             requireOwn(path);
-            FileChannel channel = FileChannel.open(path.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+            FileChannel channel =
+                    FileChannel.open(path.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
             if (!tryLock(channel)) {
                 channel.close();
-                throw new Refused("Another kagami move is running in " + path + ". Wait for it, or stop it with Ctrl-C; the next command continues its work.");
+                throw new Refused("Another kagami move is running in " + path
+                        + ". Wait for it, or stop it with Ctrl-C; the next command continues its work.");
             }
             MoveDirectory directory = new MoveDirectory(path.toAbsolutePath(), channel);
             directory.dropUnaccepted();
@@ -98,7 +100,10 @@ final class MoveDirectory implements AutoCloseable {
         } catch (IOException e) {
             throw unusable(path, e);
         } catch (IllegalArgumentException e) {
-            throw new Refused(file + " cannot be read: " + e.getMessage() + ". Restore the file, or use the release that began the move.", e);
+            throw new Refused(
+                    file + " cannot be read: " + e.getMessage()
+                            + ". Restore the file, or use the release that began the move.",
+                    e);
         }
     }
 
@@ -136,7 +141,9 @@ final class MoveDirectory implements AutoCloseable {
     /** The free space, and what the node takes already. */
     long room() {
         try (Stream<Path> files = Files.exists(node()) ? Files.walk(node()) : Stream.of()) {
-            long buffered = files.filter(file -> file.toString().endsWith(".log")).mapToLong(file -> file.toFile().length()).sum();
+            long buffered = files.filter(file -> file.toString().endsWith(".log"))
+                    .mapToLong(file -> file.toFile().length())
+                    .sum();
             return Files.getFileStore(path).getUsableSpace() + buffered;
         } catch (IOException e) {
             throw unusable(path, e);

@@ -1,7 +1,7 @@
 package io.kagami.cli.move;
+
 import java.util.function.Function;
 import java.util.function.Predicate;
-
 
 /**
  * What the operator has asked for.

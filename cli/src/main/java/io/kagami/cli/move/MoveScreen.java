@@ -1,37 +1,37 @@
 package io.kagami.cli.move;
-import io.kagami.protocol.status.PushCost;
+
 import io.kagami.cli.mirrors.action.Confirmation;
-import java.util.stream.Collectors;
-import java.util.Comparator;
-import io.kagami.protocol.status.CommandText;
-import io.kagami.protocol.platform.Tasks;
-import java.io.PrintWriter;
-import io.kagami.cli.view.LivePanel;
-import io.kagami.cli.view.TopicNotes;
-import java.util.Set;
-import io.kagami.protocol.status.SuggestedCommand;
+import io.kagami.cli.move.Outcome.Users;
+import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.Bar;
 import io.kagami.cli.view.ExitCode;
-import java.util.List;
-import java.util.LinkedHashMap;
+import io.kagami.cli.view.Json;
+import io.kagami.cli.view.LivePanel;
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.view.Table;
+import io.kagami.cli.view.TerminalText;
+import io.kagami.cli.view.TopicNotes;
+import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.command.Times;
+import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.CommandText;
+import io.kagami.protocol.status.PushCost;
+import io.kagami.protocol.status.SuggestedCommand;
+import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.stream.Stream;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import io.kagami.cli.view.TerminalText;
-import io.kagami.protocol.Printable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-import io.kagami.cli.view.Bar;
-import io.kagami.protocol.command.Times;
-import io.kagami.cli.view.Answer;
-import io.kagami.cli.view.Screen;
-import io.kagami.cli.view.Numbers;
-import io.kagami.cli.wire.Refused;
-
-import io.kagami.cli.move.Outcome.Users;
-import io.kagami.cli.view.Table;
-import io.kagami.cli.view.Json;
-import io.kagami.protocol.ledger.Receipt;
 /** Everything that a move prints. With {@code --json}, only the result goes to standard output. Thread-safe. */
 final class MoveScreen {
     private static final String FINISH = "finish";
@@ -73,7 +73,9 @@ final class MoveScreen {
     CompletableFuture<Boolean> awaitFinish() {
         return CompletableFuture.supplyAsync(
                 () -> {
-                    for (String line = screen.keyboard().readLine(""); line != null; line = screen.keyboard().readLine("")) {
+                    for (String line = screen.keyboard().readLine("");
+                            line != null;
+                            line = screen.keyboard().readLine("")) {
                         forgetTypedLine();
                         if (line.strip().equalsIgnoreCase(FINISH)) {
                             return true;
@@ -93,22 +95,35 @@ final class MoveScreen {
     void plan(MoveState.Cluster source, MoveState.Cluster target, Plan plan, int earlierTopics) {
         Forecast forecast = plan.forecast();
         PushCost cost = forecast.cost();
-        int partitions = forecast.topics().stream().mapToInt(topic -> topic.partitions().size()).sum();
+        int partitions = forecast.topics().stream()
+                .mapToInt(topic -> topic.partitions().size())
+                .sum();
         Answer answer = new Answer(screen)
-                .verdict("Move " + Numbers.of(forecast.topics().size(), earlierTopics > 0 ? "more topic" : "topic") + " from " + source.servers()
-                        + " to " + target.servers())
+                .verdict("Move " + Numbers.of(forecast.topics().size(), earlierTopics > 0 ? "more topic" : "topic")
+                        + " from " + source.servers() + " to " + target.servers())
                 .fact("Data", Numbers.bytes(cost.bytes()) + " in " + Numbers.of(partitions, "partition"))
-                .fact("Time", "about " + Times.duration(Math.max(1_000, forecast.durationMs())) + " at " + Forecast.BYTES_PER_SECOND / 1_000_000 + " MB/s, while the applications run");
+                .fact(
+                        "Time",
+                        "about " + Times.duration(Math.max(1_000, forecast.durationMs())) + " at "
+                                + Forecast.BYTES_PER_SECOND / 1_000_000 + " MB/s, while the applications run");
         if (Forecast.unusedOffsetsMs(cost) >= 1_000) {
             answer.fact(
                     "Gaps",
-                    "the target fills " + Numbers.count(cost.leading() + cost.holes() + cost.fillers()) + " offsets without a record, which takes about "
-                            + Times.duration(Forecast.unusedOffsetsMs(cost)) + " of that time and " + Numbers.bytes(Forecast.unusedOffsetsBytes(cost)));
+                    "the target fills " + Numbers.count(cost.leading() + cost.holes() + cost.fillers())
+                            + " offsets without a record, which takes about "
+                            + Times.duration(Forecast.unusedOffsetsMs(cost)) + " of that time and "
+                            + Numbers.bytes(Forecast.unusedOffsetsBytes(cost)));
         }
         answer.fact("Groups", plan.groups().isEmpty() ? "none" : Printable.list(plan.groups(), Printable::of, 5));
         if (!plan.acls().isEmpty()) {
-            long wide = plan.acls().stream().filter(acl -> acl.isPrefixed() || acl.isWildcard()).count();
-            answer.fact("ACLs", plan.acls().size() + " are created" + (wide > 0 ? ", " + wide + " of them with a prefix or wildcard" : "") + "; Write only at the finish");
+            long wide = plan.acls().stream()
+                    .filter(acl -> acl.isPrefixed() || acl.isWildcard())
+                    .count();
+            answer.fact(
+                    "ACLs",
+                    plan.acls().size() + " are created"
+                            + (wide > 0 ? ", " + wide + " of them with a prefix or wildcard" : "")
+                            + "; Write only at the finish");
         }
         answer.fact("Target", "keeps all copied records until the finish; nobody else may write to its topics");
         print(answer.lines(0));
@@ -126,7 +141,8 @@ final class MoveScreen {
     /** A terminal gets the largest topics. */
     private List<String> table(Plan plan) {
         List<SourceTopic> all = plan.forecast().topics();
-        Set<String> urgent = plan.forecast().urgent().stream().map(SourceTopic::name).collect(Collectors.toSet());
+        Set<String> urgent =
+                plan.forecast().urgent().stream().map(SourceTopic::name).collect(Collectors.toSet());
         Table table = new Table("TOPIC", "PARTITIONS", "OFFSETS", "SIZE", "NOTE");
         all.stream()
                 .sorted(Comparator.comparingLong(SourceTopic::bytes).reversed())
@@ -140,7 +156,9 @@ final class MoveScreen {
                         Stream.of(
                                         plan.existing().contains(topic.name()) ? "exists on the target" : "",
                                         topic.hasPolicy("compact") ? "compacted" : "",
-                                        urgent.contains(topic.name()) && urgent.size() < all.size() ? "first, before it expires" : "")
+                                        urgent.contains(topic.name()) && urgent.size() < all.size()
+                                                ? "first, before it expires"
+                                                : "")
                                 .filter(note -> !note.isEmpty())
                                 .collect(Collectors.joining(", "))));
         return withRest(table, all.size());
@@ -160,7 +178,8 @@ final class MoveScreen {
                 + (reading.bytesPerSecond() > 0 ? ", " + Numbers.rate(reading.bytesPerSecond()) : "")
                 + (reading.remainingMs() > 0 ? ", about " + Times.duration(reading.remainingMs()) : "");
         List<String> lines = new ArrayList<>(List.of(
-                "Copying " + Numbers.of(topics, "topic"), "  " + Bar.of(done, BAR_WIDTH, screen.unicode()) + "  " + figures));
+                "Copying " + Numbers.of(topics, "topic"),
+                "  " + Bar.of(done, BAR_WIDTH, screen.unicode()) + "  " + figures));
         if (reading.leading() > 0) {
             lines.add("  Filling " + Numbers.count(reading.leading()) + " offsets below the log start");
         }
@@ -177,8 +196,10 @@ final class MoveScreen {
     }
 
     void awaiting(Users users) {
-        List<String> lines = new ArrayList<>(
-                List.of(users.isEmpty() ? "Caught up. Confirming that the source is idle" : "Caught up. Waiting for the applications to stop"));
+        List<String> lines = new ArrayList<>(List.of(
+                users.isEmpty()
+                        ? "Caught up. Confirming that the source is idle"
+                        : "Caught up. Waiting for the applications to stop"));
         if (!users.isEmpty()) {
             lines.addAll(users(users));
         }
@@ -192,16 +213,21 @@ final class MoveScreen {
         List<String> lines = new ArrayList<>();
         if (!users.producers().isEmpty()) {
             lines.addAll(screen.fit("  Producers write to: "
-                    + Printable.list(users.producers().entrySet(), MoveScreen::written, screen.live() ? ROWS_MAX : 1_000)));
+                    + Printable.list(
+                            users.producers().entrySet(), MoveScreen::written, screen.live() ? ROWS_MAX : 1_000)));
         }
         if (!users.groups().isEmpty()) {
-            lines.addAll(screen.fit("  Active groups: " + Printable.list(users.groups(), Printable::of, screen.live() ? ROWS_MAX : 1_000)));
+            lines.addAll(screen.fit("  Active groups: "
+                    + Printable.list(users.groups(), Printable::of, screen.live() ? ROWS_MAX : 1_000)));
         }
         return lines;
     }
 
     private static String written(Map.Entry<String, List<String>> topic) {
-        return topic.getKey() + (topic.getValue().isEmpty() ? "" : " (ID " + Printable.list(topic.getValue(), Printable::of, 3) + ")");
+        return topic.getKey()
+                + (topic.getValue().isEmpty()
+                        ? ""
+                        : " (ID " + Printable.list(topic.getValue(), Printable::of, 3) + ")");
     }
 
     void status(String text) {
@@ -238,18 +264,23 @@ final class MoveScreen {
         switch (outcome.state()) {
             case PLANNED -> print(List.of("", "This was a dry run; nothing was changed."));
             case REFUSED -> printFailure("The move is refused, and nothing was written to the target.", outcome);
-            case FAILED -> printFailure("The move has not finished. Do not start the applications on the target.", outcome);
+            case FAILED ->
+                printFailure("The move has not finished. Do not start the applications on the target.", outcome);
             case CAUGHT_UP -> {
-                print(List.of("", screen.bold("The target has caught up with " + named + ". The move has not finished.")));
+                print(List.of(
+                        "", screen.bold("The target has caught up with " + named + ". The move has not finished.")));
                 print(users(outcome.users()));
                 print(List.of("", "Next, and stop the applications: " + command("--finish")));
             }
             case FINISHED -> receipt(outcome);
-            case ABANDONED -> print(new Answer(screen)
-                    .verdict("Abandoned the move of " + named + ": " + TopicNotes.names(topics))
-                    .fact("Source", "is unchanged, and the applications stay there")
-                    .fact("Target", "keeps an incomplete copy, possibly with filler records, and any ACLs that were created. Delete the topics there")
-                    .lines(0));
+            case ABANDONED ->
+                print(new Answer(screen)
+                        .verdict("Abandoned the move of " + named + ": " + TopicNotes.names(topics))
+                        .fact("Source", "is unchanged, and the applications stay there")
+                        .fact(
+                                "Target",
+                                "keeps an incomplete copy, possibly with filler records, and any ACLs that were created. Delete the topics there")
+                        .lines(0));
         }
         if (json && !aborted) {
             result.out().println(Json.write(outcome.toJson()));
@@ -265,10 +296,16 @@ final class MoveScreen {
                 .forEach(receipt -> table.row(
                         receipt.topic(),
                         receipt.partitions().size(),
-                        Numbers.count(receipt.partitions().stream().mapToLong(Receipt.PartitionReceipt::endOffset).sum()),
-                        receipt.groups().stream().map(Receipt.GroupReceipt::group).distinct().count()));
+                        Numbers.count(receipt.partitions().stream()
+                                .mapToLong(Receipt.PartitionReceipt::endOffset)
+                                .sum()),
+                        receipt.groups().stream()
+                                .map(Receipt.GroupReceipt::group)
+                                .distinct()
+                                .count()));
         Answer answer = new Answer(screen)
-                .verdict("Moved " + Numbers.of(receipts.size(), "topic") + ". Start their applications on " + outcome.target().servers() + ".")
+                .verdict("Moved " + Numbers.of(receipts.size(), "topic") + ". Start their applications on "
+                        + outcome.target().servers() + ".")
                 .fact("Records", "compared, and equal at the same offsets")
                 .fact("Groups", "continue at the offsets that they had on the source")
                 .fact("Receipt", dir.resolve("receipt.json").toString());
@@ -298,7 +335,8 @@ final class MoveScreen {
     private List<String> lines(String prefix, List<Finding> findings) {
         Map<Finding, List<String>> topics = new LinkedHashMap<>();
         for (Finding finding : findings) {
-            List<String> names = topics.computeIfAbsent(new Finding(finding.code(), null, finding.text(), finding.fix()), same -> new ArrayList<>());
+            List<String> names = topics.computeIfAbsent(
+                    new Finding(finding.code(), null, finding.text(), finding.fix()), same -> new ArrayList<>());
             if (finding.topic() != null && !names.contains(finding.topic())) {
                 names.add(finding.topic());
             }
@@ -309,7 +347,9 @@ final class MoveScreen {
             lines.addAll(screen.fit(prefix + text + (text.endsWith(".") ? "" : ".")));
             String words = names.stream().map(CommandText::onlyMatching).collect(Collectors.joining(","));
             switch (dir == null ? Finding.Fix.NONE : finding.fix()) {
-                case START_OVER -> lines.add("  To delete the target's copy and copy again: " + command("--start-over", "--topics", words));
+                case START_OVER ->
+                    lines.add("  To delete the target's copy and copy again: "
+                            + command("--start-over", "--topics", words));
                 case ABANDON -> lines.add("  To leave it out: " + command("--abandon", "--topics", words));
                 case FORCE -> lines.add("  To do so, repeat the command with --finish --force.");
                 case NONE -> {}
@@ -319,9 +359,10 @@ final class MoveScreen {
     }
 
     private String command(String... options) {
-        return TerminalText.escape(new SuggestedCommand(List.of("kagami", "move"), List.of(), List.of("--dir", dir.toString()))
-                .plusOptions(List.of(options))
-                .line());
+        return TerminalText.escape(
+                new SuggestedCommand(List.of("kagami", "move"), List.of(), List.of("--dir", dir.toString()))
+                        .plusOptions(List.of(options))
+                        .line());
     }
 
     /** Prints a failure that has no outcome, and returns the exit code. */
@@ -330,7 +371,8 @@ final class MoveScreen {
             panel.erase();
             result.printError("kagami: " + failure.getMessage());
             if (json) {
-                result.out().println(Json.write(Outcome.error(failure.getMessage()).toJson()));
+                result.out()
+                        .println(Json.write(Outcome.error(failure.getMessage()).toJson()));
             }
         }
         return ExitCode.FAILED;

@@ -1,27 +1,27 @@
 package io.kagami.cli.move;
-import io.kagami.protocol.JsonText;
-import java.util.TreeSet;
-import java.util.SortedMap;
-import org.apache.kafka.common.acl.AclPermissionType;
-import java.util.Collection;
-import java.util.Set;
-import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.resource.PatternType;
-import java.util.TreeMap;
-import io.kagami.protocol.acl.AclResource;
-import java.util.List;
-import java.util.LinkedHashMap;
-import java.nio.file.Path;
-import java.util.Map;
 
+import io.kagami.protocol.JsonText;
 import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclResource;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
 
 /** What a move remembers beside its node's metadata. It has no secret. */
 final class MoveState {
     private static final long VERSION = 1;
 
-/** Assumed for a topic that was empty. */
-static final double BYTES_PER_OFFSET = 100;
+    /** Assumed for a topic that was empty. */
+    static final double BYTES_PER_OFFSET = 100;
 
     /** @param file of the client, or null */
     record Cluster(String id, String servers, Path file) {}
@@ -79,11 +79,14 @@ static final double BYTES_PER_OFFSET = 100;
     }
 
     List<String> topicsIn(Stage stage) {
-        return topics.keySet().stream().filter(name -> topics.get(name).stage() == stage).toList();
+        return topics.keySet().stream()
+                .filter(name -> topics.get(name).stage() == stage)
+                .toList();
     }
 
     void setStage(Collection<String> names, Stage stage) {
-        names.forEach(name -> topics.computeIfPresent(name, (same, old) -> new Topic(stage, old.bytesPerOffset(), old.urgent())));
+        names.forEach(name ->
+                topics.computeIfPresent(name, (same, old) -> new Topic(stage, old.bytesPerOffset(), old.urgent())));
     }
 
     /** The ACLs that the operator has accepted, and that the target may still lack. */
@@ -102,7 +105,13 @@ static final double BYTES_PER_OFFSET = 100;
         Map<String, Object> rows = new TreeMap<>();
         topics.forEach((name, topic) -> rows.put(
                 name,
-                new TreeMap<>(Map.of("stage", topic.stage().name(), "bytesPerOffset", topic.bytesPerOffset(), "urgent", topic.urgent()))));
+                new TreeMap<>(Map.of(
+                        "stage",
+                        topic.stage().name(),
+                        "bytesPerOffset",
+                        topic.bytesPerOffset(),
+                        "urgent",
+                        topic.urgent()))));
         json.put("topics", rows);
         json.put("pendingAcls", pendingAcls.stream().map(Acl::fields).toList());
         return json;
@@ -149,7 +158,10 @@ static final double BYTES_PER_OFFSET = 100;
     }
 
     private static Cluster cluster(Map<?, ?> json) {
-        return new Cluster(text(json, "clusterId"), text(json, "servers"), json.get("file") == null ? null : Path.of(text(json, "file")));
+        return new Cluster(
+                text(json, "clusterId"),
+                text(json, "servers"),
+                json.get("file") == null ? null : Path.of(text(json, "file")));
     }
 
     private static List<String> words(Object json, String name) {

@@ -1,19 +1,19 @@
 package io.kagami.cli.move;
-import java.util.LinkedHashMap;
-import java.util.Set;
-import java.util.SortedMap;
-import java.util.ArrayList;
-import java.util.Map;
-import io.kagami.protocol.status.PushCost;
-import io.kagami.cli.view.ExitCode;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
-import java.util.List;
 
+import io.kagami.cli.view.ExitCode;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.command.Times;
-
 import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.status.PushCost;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
 /**
  * How a command has ended.
  *
@@ -62,7 +62,16 @@ record Outcome(
 
     static Outcome error(String text) {
         return new Outcome(
-                State.FAILED, null, null, List.of(), List.of(), null, List.of(), Users.NONE, List.of(Finding.Code.ERROR.of(null, text)), List.of());
+                State.FAILED,
+                null,
+                null,
+                List.of(),
+                List.of(),
+                null,
+                List.of(),
+                Users.NONE,
+                List.of(Finding.Code.ERROR.of(null, text)),
+                List.of());
     }
 
     Map<String, Object> toJson() {
@@ -86,7 +95,8 @@ record Outcome(
     }
 
     private static Map<String, Object> toJson(Plan plan) {
-        Set<String> urgent = plan.forecast().urgent().stream().map(SourceTopic::name).collect(Collectors.toSet());
+        Set<String> urgent =
+                plan.forecast().urgent().stream().map(SourceTopic::name).collect(Collectors.toSet());
         List<Map<String, Object>> topics = new ArrayList<>();
         for (SourceTopic topic : plan.forecast().topics()) {
             PushCost cost = Forecast.cost(topic);
@@ -111,15 +121,22 @@ record Outcome(
         return object(
                 "topic", receipt.topic(),
                 "finishedAt", Times.format(receipt.stoppedAtMs()),
-                "endOffsets", receipt.partitions().stream().map(Receipt.PartitionReceipt::endOffset).toList(),
-                "groups", receipt.groups().stream()
-                        .map(row -> object("group", row.group(), "partition", row.partition(), "offset", row.offset()))
-                        .toList(),
+                "endOffsets",
+                        receipt.partitions().stream()
+                                .map(Receipt.PartitionReceipt::endOffset)
+                                .toList(),
+                "groups",
+                        receipt.groups().stream()
+                                .map(row -> object(
+                                        "group", row.group(), "partition", row.partition(), "offset", row.offset()))
+                                .toList(),
                 "groupsOmitted", receipt.groupsOmitted());
     }
 
     private static List<Map<String, Object>> toJson(List<Finding> findings) {
-        return findings.stream().map(each -> object("code", each.code(), "topic", each.topic(), "text", each.text())).toList();
+        return findings.stream()
+                .map(each -> object("code", each.code(), "topic", each.topic(), "text", each.text()))
+                .toList();
     }
 
     private static Map<String, Object> object(Object... pairs) {

@@ -1,9 +1,9 @@
 package io.kagami.cli.move;
-import java.util.function.BooleanSupplier;
-import io.kagami.protocol.platform.Platform;
-import java.util.concurrent.locks.LockSupport;
-import java.util.concurrent.TimeUnit;
 
+import io.kagami.protocol.platform.Platform;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /** The clock and the waits of the command's thread. */
 final class Pauses {

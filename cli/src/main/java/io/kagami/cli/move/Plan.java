@@ -1,11 +1,11 @@
 package io.kagami.cli.move;
-import java.util.HashSet;
-import java.util.Set;
-import io.kagami.protocol.client.admin.TopicCalls;
-import java.util.stream.Collectors;
-import java.util.List;
 
 import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.client.admin.TopicCalls;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * What would happen to some topics that are not being copied yet.

@@ -1,40 +1,40 @@
 package io.kagami.cli.move;
-import java.util.Objects;
-import io.kagami.protocol.client.admin.GroupCalls;
-import java.util.Optional;
-import io.kagami.protocol.status.StatusCode;
-import org.apache.kafka.common.Uuid;
-import java.util.TreeSet;
-import org.apache.kafka.common.protocol.ApiKeys;
-import java.util.function.Supplier;
-import io.kagami.protocol.status.Notice;
-import java.util.Collection;
-import java.time.InstantSource;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.List;
-import java.util.LinkedHashMap;
-import org.apache.kafka.common.TopicPartition;
-import java.util.ArrayList;
-import java.util.stream.Stream;
-import java.util.Map;
-import java.util.HashMap;
-import io.kagami.protocol.client.ClusterMetadata;
-import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.common.protocol.Errors;
-import io.kagami.protocol.Printable;
-
-import io.kagami.protocol.acl.Acl;
-import io.kagami.protocol.client.Reply;
-import io.kagami.cli.wire.Wire;
 
 import io.kagami.cli.move.Finding.Code;
 import io.kagami.cli.wire.Offsets;
+import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.client.admin.GroupCalls;
 import io.kagami.protocol.client.admin.TopicCalls.NewTopic;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+
 /** Makes one {@link Plan}. It writes to neither cluster. */
 final class Planner {
     private static final long FETCH_WAIT_MS = 30_000;
@@ -59,15 +59,23 @@ final class Planner {
      * @param aclTopics those whose ACLs are compared
      * @param whole whether one refusal ends the plan for all topics
      */
-    Plan plan(ClusterMetadata metadata, GroupReader.Listing listing, Collection<String> aclTopics, boolean copiesAcls, boolean whole) {
-        Forecast forecast = new Forecast(new TopicSurvey(source, refusals::add).read(metadata), InstantSource.system().millis());
+    Plan plan(
+            ClusterMetadata metadata,
+            GroupReader.Listing listing,
+            Collection<String> aclTopics,
+            boolean copiesAcls,
+            boolean whole) {
+        Forecast forecast = new Forecast(
+                new TopicSurvey(source, refusals::add).read(metadata),
+                InstantSource.system().millis());
         Set<String> names = metadata.topics().keySet();
         Set<String> groups = listing.within(names).keySet();
         checkSourceGroups(listing);
         Map<String, Integer> existing = Map.of();
         List<Acl> acls = List.of();
         if (!target.supports(ApiKeys.DESCRIBE_PRODUCERS) || !target.supports(ApiKeys.WRITE_TXN_MARKERS)) {
-            refusals.add(Code.TARGET_UNSUPPORTED.of(null, "the target must be Apache Kafka 2.8 or later, and accept WriteTxnMarkers from a client"));
+            refusals.add(Code.TARGET_UNSUPPORTED.of(
+                    null, "the target must be Apache Kafka 2.8 or later, and accept WriteTxnMarkers from a client"));
         } else {
             existing = checkTargetTopics(names);
             checkTargetGroups(groups);
@@ -85,23 +93,25 @@ final class Planner {
     }
 
     private long roundTripMs() {
-long shortest = Long.MAX_VALUE;
-for (int i = 0; i < 3; i++) {
-long beganMs = Pauses.nowMs();
-target.metadata(List.of());
-shortest = Math.min(shortest, Pauses.nowMs() - beganMs);
-}
-return shortest;
-}
+        long shortest = Long.MAX_VALUE;
+        for (int i = 0; i < 3; i++) {
+            long beganMs = Pauses.nowMs();
+            target.metadata(List.of());
+            shortest = Math.min(shortest, Pauses.nowMs() - beganMs);
+        }
+        return shortest;
+    }
 
-private void checkSourceGroups(GroupReader.Listing listing) {
+    private void checkSourceGroups(GroupReader.Listing listing) {
         String remedy = "Allow DESCRIBE on the groups to the principal of --from-config";
         if (!listing.denied().isEmpty()) {
             refusals.add(deniedGroups(listing));
         } else if (!AclCopy.mayDescribeCluster(source) && !mayDescribeAnyGroup()) {
             (listing.groups().isEmpty() ? refusals : warnings)
                     .add(Code.GROUPS_MAY_BE_HIDDEN.of(
-                            null, "the source hides the groups that the move may not describe, and their offsets do not move. " + remedy));
+                            null,
+                            "the source hides the groups that the move may not describe, and their offsets do not move. "
+                                    + remedy));
         }
     }
 
@@ -115,7 +125,10 @@ private void checkSourceGroups(GroupReader.Listing listing) {
     /** Only an ACL for all groups covers this name. */
     private boolean mayDescribeAnyGroup() {
         String name = Uuid.randomUuid().toString();
-        return source.wire().call(source.anyBroker(), GroupCalls.describeClassic(List.of(name))).get(name).error()
+        return source.wire()
+                        .call(source.anyBroker(), GroupCalls.describeClassic(List.of(name)))
+                        .get(name)
+                        .error()
                 != Errors.GROUP_AUTHORIZATION_FAILED;
     }
 
@@ -132,7 +145,9 @@ private void checkSourceGroups(GroupReader.Listing listing) {
                         name,
                         "the target's topic has been written to. Check that --from and --to are not swapped. To continue an earlier move, specify its --dir."
                                 + " If that is lost, delete the topic on the target; or leave it out with --exclude")));
-        return metadata.topics().isEmpty() ? Map.of() : TopicSurvey.replicas(target, List.copyOf(metadata.topics().keySet()));
+        return metadata.topics().isEmpty()
+                ? Map.of()
+                : TopicSurvey.replicas(target, List.copyOf(metadata.topics().keySet()));
     }
 
     /** A heartbeat needs the same ACL as a commit, changes nothing, and is authorized by any broker. */
@@ -142,16 +157,23 @@ private void checkSourceGroups(GroupReader.Listing listing) {
         for (List<String> slice : TopicSurvey.slices(List.copyOf(groups), 200)) {
             Map<String, CompletableFuture<Reply>> replies = new LinkedHashMap<>();
             slice.forEach(group -> replies.put(
-                    group, wire.client().send(target.anyBroker(), new HeartbeatRequestData().setGroupId(group).setMemberId("kagami-move"))));
+                    group,
+                    wire.client()
+                            .send(
+                                    target.anyBroker(),
+                                    new HeartbeatRequestData().setGroupId(group).setMemberId("kagami-move"))));
             replies.forEach((group, reply) -> {
-                if (wire.read(reply, response -> ((HeartbeatResponseData) response.body()).errorCode()) == Errors.GROUP_AUTHORIZATION_FAILED.code()) {
+                if (wire.read(reply, response -> ((HeartbeatResponseData) response.body()).errorCode())
+                        == Errors.GROUP_AUTHORIZATION_FAILED.code()) {
                     denied.add(group);
                 }
             });
         }
         if (!denied.isEmpty()) {
             refusals.add(Code.TARGET_DENIES.of(
-                    null, "the target denies READ on the groups " + Printable.list(denied, Printable::of, 10) + ". Allow that to the principal of --to-config"));
+                    null,
+                    "the target denies READ on the groups " + Printable.list(denied, Printable::of, 10)
+                            + ". Allow that to the principal of --to-config"));
         }
     }
 
@@ -162,8 +184,11 @@ private void checkSourceGroups(GroupReader.Listing listing) {
         }
         Relay node = relay.get();
         Map<String, Relay.Topic> before = node.topics();
-        List<String> absent = names.stream().filter(name -> !before.containsKey(name)).toList();
-        List<String> paused = names.stream().filter(name -> before.containsKey(name) && before.get(name).paused()).toList();
+        List<String> absent =
+                names.stream().filter(name -> !before.containsKey(name)).toList();
+        List<String> paused = names.stream()
+                .filter(name -> before.containsKey(name) && before.get(name).paused())
+                .toList();
         List<Finding> failures = new ArrayList<>(Finding.failures(node.start(absent), absent));
         failures.addAll(Finding.failures(node.resume(paused), paused));
         refusals.addAll(failures);
@@ -177,7 +202,8 @@ private void checkSourceGroups(GroupReader.Listing listing) {
             });
             return waiting.isEmpty();
         });
-        waiting.forEach(name -> refusals.add(Code.NO_PROGRESS.of(name, "the source has not served the topic within " + FETCH_WAIT_MS / 1000 + " s")));
+        waiting.forEach(name -> refusals.add(Code.NO_PROGRESS.of(
+                name, "the source has not served the topic within " + FETCH_WAIT_MS / 1000 + " s")));
     }
 
     private void tryPush(Plan plan, Map<String, Integer> existing) {
@@ -188,12 +214,15 @@ private void checkSourceGroups(GroupReader.Listing listing) {
         MirrorResponse response = relay.get().planPush(names);
         refusals.addAll(Finding.failures(response, names));
         // The groups have been checked above, including those that the node has not synced yet.
-        Finding.warnings(response).stream().filter(warning -> !warning.is(StatusCode.PUSH_DENIED)).forEach(warnings::add);
+        Finding.warnings(response).stream()
+                .filter(warning -> !warning.is(StatusCode.PUSH_DENIED))
+                .forEach(warnings::add);
         Map<String, Integer> defaults = new HashMap<>();
         for (TopicResult result : response.topics()) {
             Objects.requireNonNullElse(result.causes(), List.<Notice>of()).stream()
                     .filter(cause -> cause.is(StatusCode.PUSH_CREATES))
-                    .forEach(cause -> defaults.put(result.topic(), Integer.parseInt(cause.values().get("replicas"))));
+                    .forEach(cause -> defaults.put(
+                            result.topic(), Integer.parseInt(cause.values().get("replicas"))));
         }
         int brokers = target.metadata(List.of()).nodes().size();
         for (SourceTopic topic : plan.forecast().topics()) {
@@ -204,7 +233,9 @@ private void checkSourceGroups(GroupReader.Listing listing) {
             }
             if (replicas < topic.replicas()) {
                 warnings.add(Code.FEWER_REPLICAS.of(
-                        topic.name(), "the replication factor is " + topic.replicas() + " on the source, but " + replicas + " on the target"));
+                        topic.name(),
+                        "the replication factor is " + topic.replicas() + " on the source, but " + replicas
+                                + " on the target"));
             }
         }
     }

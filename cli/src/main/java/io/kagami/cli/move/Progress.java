@@ -1,19 +1,19 @@
 package io.kagami.cli.move;
-import java.util.function.ToDoubleFunction;
-import java.util.Objects;
-import org.apache.kafka.common.TopicPartition;
-import io.kagami.protocol.status.Notice;
-import io.kagami.protocol.status.PushState;
-import java.util.ArrayDeque;
-import java.util.HashSet;
-import java.util.Set;
-import java.util.Map;
-import io.kagami.protocol.status.StatusCode;
-import java.util.HashMap;
-import java.util.List;
-
 
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.PushState;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.ToDoubleFunction;
+import org.apache.kafka.common.TopicPartition;
+
 /** How much of the source the target has, and how long the rest will take. */
 final class Progress {
     private static final long RATE_WINDOW_MS = 15_000;
@@ -45,9 +45,14 @@ final class Progress {
     }
 
     /** @param ends the source's last stable offsets */
-    Reading update(Map<String, Relay.Topic> topics, Map<TopicPartition, Long> ends, ToDoubleFunction<String> bytesPerOffset, long nowMs) {
+    Reading update(
+            Map<String, Relay.Topic> topics,
+            Map<TopicPartition, Long> ends,
+            ToDoubleFunction<String> bytesPerOffset,
+            long nowMs) {
         Map<String, Map<Integer, Long>> byTopic = new HashMap<>();
-        ends.forEach((partition, end) -> byTopic.computeIfAbsent(partition.topic(), name -> new HashMap<>()).put(partition.partition(), end));
+        ends.forEach((partition, end) -> byTopic.computeIfAbsent(partition.topic(), name -> new HashMap<>())
+                .put(partition.partition(), end));
         double copied = 0;
         double left = 0;
         long leading = 0;
@@ -71,7 +76,8 @@ final class Progress {
                 long position = confirmed.getOrDefault(partition, 0L);
                 leading += Math.max(0, start - position);
                 copied += Math.max(0, position - start) * bytesPerOffset.applyAsDouble(name);
-                left += Math.max(0, topicEnds.getOrDefault(fetched.partition(), 0L) - Math.max(start, position)) * bytesPerOffset.applyAsDouble(name);
+                left += Math.max(0, topicEnds.getOrDefault(fetched.partition(), 0L) - Math.max(start, position))
+                        * bytesPerOffset.applyAsDouble(name);
             }
             judge(name, entry.getValue(), topicEnds, nowMs);
         }
@@ -101,12 +107,15 @@ final class Progress {
     private static boolean isSteady(MirrorPartitionDescription pushed) {
         return PushState.PUSHING.name().equals(pushed.state())
                 && Objects.requireNonNullElse(pushed.notes(), List.<Notice>of()).stream()
-                        .allMatch(note -> note.is(StatusCode.PUSH_OPEN_TRANSACTION) || note.is(StatusCode.PUSH_SKIPPED));
+                        .allMatch(
+                                note -> note.is(StatusCode.PUSH_OPEN_TRANSACTION) || note.is(StatusCode.PUSH_SKIPPED));
     }
 
     private boolean has(String topic, Map<Integer, Long> ends) {
         return !ends.isEmpty()
-                && ends.entrySet().stream().allMatch(end -> confirmed.getOrDefault(new TopicPartition(topic, end.getKey()), -1L) >= end.getValue());
+                && ends.entrySet().stream()
+                        .allMatch(end ->
+                                confirmed.getOrDefault(new TopicPartition(topic, end.getKey()), -1L) >= end.getValue());
     }
 
     /** The remaining time follows the shrinking of the backlog, so it allows for what the producers add. */
@@ -120,7 +129,8 @@ final class Progress {
         Sample first = samples.isEmpty() ? now : samples.getFirst();
         long elapsedMs = now.atMs() - first.atMs();
         double remainingMs = Math.max(
-                remainingMs(first.left(), now.left(), elapsedMs), remainingMs((double) first.leading(), (double) now.leading(), elapsedMs));
+                remainingMs(first.left(), now.left(), elapsedMs),
+                remainingMs((double) first.leading(), (double) now.leading(), elapsedMs));
         return new Reading(
                 Math.round(now.copied() + now.left()),
                 Math.round(now.left()),

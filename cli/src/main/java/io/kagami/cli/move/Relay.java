@@ -1,32 +1,32 @@
 package io.kagami.cli.move;
-import java.util.Objects;
-import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.status.Notice;
-import java.util.Collections;
-import io.kagami.protocol.status.CommandText;
-import java.util.Collection;
-import java.util.stream.Stream;
-import java.util.Map;
-import java.util.HashMap;
-import java.util.stream.Collectors;
-import java.util.TreeMap;
-import java.util.List;
 
+import io.kagami.cli.wire.Ledger;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
-
 import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsRequest;
-import io.kagami.protocol.MirrorMessages.MirrorDefinition;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsResponse;
-import io.kagami.protocol.MirrorMessages.MirrorDiff;
-import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
-import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorDefinition;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
-import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.MirrorMessages.MirrorDiff;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.ledger.Receipt;
-import io.kagami.cli.wire.Ledger;
+import io.kagami.protocol.status.CommandText;
+import io.kagami.protocol.status.Notice;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
 /** The requests to the {@link BufferNode}. One of its mirrors fetches from the source, and the other pushes to the target. */
 final class Relay implements AutoCloseable {
     private static final String SOURCE = "source";
@@ -38,7 +38,11 @@ final class Relay implements AutoCloseable {
      *
      * @param pushState null unless it is pushed
      */
-    record Topic(boolean paused, List<MirrorPartitionDescription> fetched, String pushState, List<MirrorPartitionDescription> pushed) {
+    record Topic(
+            boolean paused,
+            List<MirrorPartitionDescription> fetched,
+            String pushState,
+            List<MirrorPartitionDescription> pushed) {
         static final Topic ABSENT = new Topic(false, List.of(), null, List.of());
 
         boolean exists() {
@@ -90,7 +94,8 @@ final class Relay implements AutoCloseable {
                 ApplyClusterMirrorsResponse.class);
         for (MirrorDiff mirror : response.mirrors()) {
             if (mirror.errorCode() != 0) {
-                throw new Refused("The client configuration of the " + mirror.mirror() + " cannot be used:\n" + mirror.errorMessage());
+                throw new Refused("The client configuration of the " + mirror.mirror() + " cannot be used:\n"
+                        + mirror.errorMessage());
             }
         }
         check(response.errorCode(), response.errorMessage());
@@ -111,10 +116,12 @@ final class Relay implements AutoCloseable {
     /** While one of these topics lags, no other is fetched. */
     void prefer(List<String> topics) {
         if (!topics.equals(preferred)) {
-            String patterns = topics.stream().map(name -> name.replace(".", "[.]")).collect(Collectors.joining(","));
+            String patterns =
+                    topics.stream().map(name -> name.replace(".", "[.]")).collect(Collectors.joining(","));
             MirrorResponse response = wire.mirrors(
                     PrivateApi.ALTER_CLUSTER_MIRROR,
-                    new AlterClusterMirrorRequest(SOURCE, Collections.singletonMap("priority.topics", topics.isEmpty() ? null : patterns)),
+                    new AlterClusterMirrorRequest(
+                            SOURCE, Collections.singletonMap("priority.topics", topics.isEmpty() ? null : patterns)),
                     MirrorResponse.class);
             check(response.errorCode(), response.errorMessage());
             preferred = topics;
@@ -198,17 +205,21 @@ final class Relay implements AutoCloseable {
     /** That of each topic's last handover. */
     Map<String, Receipt> receipts() {
         Map<String, Receipt> last = new HashMap<>();
-        new Ledger(wire, staleWithoutQuorum -> {}).receipts(TARGET, topic -> true, receipt -> last.put(receipt.topic(), receipt));
+        new Ledger(wire, staleWithoutQuorum -> {})
+                .receipts(TARGET, topic -> true, receipt -> last.put(receipt.topic(), receipt));
         return last;
     }
 
-    private MirrorResponse send(PrivateApi api, String mirror, Collection<String> topics, Long timeoutMs, String... options) {
+    private MirrorResponse send(
+            PrivateApi api, String mirror, Collection<String> topics, Long timeoutMs, String... options) {
         if (topics.isEmpty()) {
             return new MirrorResponse((short) 0, null, List.of(), List.of());
         }
         List<String> words = topics.stream().map(CommandText::onlyMatching).toList();
         return wire.mirrors(
-                api, new MirrorTopicsRequest(mirror, words, List.of(), List.of(options), null, timeoutMs, null), MirrorResponse.class);
+                api,
+                new MirrorTopicsRequest(mirror, words, List.of(), List.of(options), null, timeoutMs, null),
+                MirrorResponse.class);
     }
 
     private static void check(short errorCode, String errorMessage) {

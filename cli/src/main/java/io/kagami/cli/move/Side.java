@@ -1,22 +1,22 @@
 package io.kagami.cli.move;
-import java.nio.file.Path;
-import io.kagami.protocol.client.ClientOptions;
-import java.util.Collection;
-import org.apache.kafka.common.protocol.ApiKeys;
-import io.kagami.protocol.client.admin.MetadataCalls;
-import io.kagami.cli.file.StoreUpload;
-import java.util.Map;
-import java.util.function.Predicate;
-import io.kagami.protocol.client.ClusterMetadata;
-import java.util.TreeMap;
-import io.kagami.cli.connection.MirrorLogin;
-import java.util.List;
 
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.connection.MirrorLogin;
+import io.kagami.cli.file.StoreUpload;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
-
+import io.kagami.protocol.client.ClientOptions;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.admin.MetadataCalls;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.apache.kafka.common.protocol.ApiKeys;
+
 /** The source or the target of a move. */
 final class Side implements AutoCloseable {
     private static final int FRAME_BYTES_MAX = 256 << 20;
@@ -64,7 +64,8 @@ final class Side implements AutoCloseable {
             throw new Refused("The " + role + " cannot be used. " + e.getMessage(), e);
         }
         if (clusterId == null) {
-            throw new Refused("The " + role + " at " + servers + " reports no cluster ID, so it is too old for a move.");
+            throw new Refused(
+                    "The " + role + " at " + servers + " reports no cluster ID, so it is too old for a move.");
         }
     }
 
@@ -102,11 +103,14 @@ final class Side implements AutoCloseable {
     }
 
     /** How many brokers know the topic, whose creation or deletion reaches them one by one. */
-long brokersWith(String topic) {
-return metadata(List.of()).nodes().keySet().stream().filter(broker -> wire.call(broker, MetadataCalls.withOperations(List.of(topic))).topics().stream().anyMatch(row -> !row.partitions().isEmpty())).count();
-}
+    long brokersWith(String topic) {
+        return metadata(List.of()).nodes().keySet().stream()
+                .filter(broker -> wire.call(broker, MetadataCalls.withOperations(List.of(topic))).topics().stream()
+                        .anyMatch(row -> !row.partitions().isEmpty()))
+                .count();
+    }
 
-int anyBroker() {
+    int anyBroker() {
         return wire.client().lastMetadata().nodes().keySet().iterator().next();
     }
 

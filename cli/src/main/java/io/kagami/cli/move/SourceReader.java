@@ -1,28 +1,27 @@
 package io.kagami.cli.move;
-import java.util.HashSet;
-import java.util.stream.Collectors;
-import io.kagami.protocol.client.admin.LogCalls;
-import java.util.TreeSet;
-import org.apache.kafka.common.protocol.ApiKeys;
-import java.util.SortedMap;
-import java.util.Collection;
-import java.util.Set;
-import java.time.InstantSource;
-import java.util.function.Predicate;
-import java.util.TreeMap;
-import java.util.List;
-import org.apache.kafka.common.TopicPartition;
-import java.util.ArrayList;
-import java.util.Map;
-import java.util.HashMap;
-import io.kagami.protocol.client.ClusterMetadata;
-
 
 import io.kagami.cli.wire.Offsets;
-import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.admin.LogCalls;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.DescribeProducersResponseData.ProducerState;
 import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.ListTransactionsResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+
 /** Reads the source for a {@link SourceWatch}, as often as the size of the cluster allows. */
 final class SourceReader {
     private static final long EVERY_MS = 1_000;
@@ -85,7 +84,8 @@ final class SourceReader {
 
     private void readTopics() {
         ClusterMetadata all = source.metadata(null);
-        ClusterMetadata selected = Side.only(all, name -> Side.isUserTopic(all.topics().get(name)) && wanted.test(name));
+        ClusterMetadata selected =
+                Side.only(all, name -> Side.isUserTopic(all.topics().get(name)) && wanted.test(name));
         readEnds(selected);
         topics = selected.topics().keySet();
     }
@@ -132,28 +132,33 @@ final class SourceReader {
             return Map.of();
         }
         Map<Integer, List<TopicPartition>> byLeader = new HashMap<>();
-        names.forEach(name -> metadata.topics().get(name).partitions().forEach(info -> byLeader
-                .computeIfAbsent(info.leader(), leader -> new ArrayList<>())
+        names.forEach(name -> metadata.topics().get(name).partitions().forEach(info -> byLeader.computeIfAbsent(
+                        info.leader(), leader -> new ArrayList<>())
                 .add(new TopicPartition(name, info.partition()))));
         Map<Long, String> transactionalIds = transactionalIds();
         long sinceMs = InstantSource.system().millis() - RECENT_MS;
         Map<String, Set<String>> found = new HashMap<>();
-        byLeader.forEach((leader, partitions) -> source.wire().call(leader, LogCalls.producers(partitions)).forEach((partition, result) -> {
-            for (ProducerState producer : result.ok() ? result.value() : List.<ProducerState>of()) {
-                if (producer.lastTimestamp() >= sinceMs || producer.currentTxnStartOffset() >= 0) {
-                    found.computeIfAbsent(partition.topic(), topic -> new TreeSet<>())
-                            .add(transactionalIds.getOrDefault(producer.producerId(), Long.toString(producer.producerId())));
-                }
-            }
-        }));
-        return found.entrySet().stream().collect(Collectors.toMap(Map.Entry::getKey, entry -> List.copyOf(entry.getValue())));
+        byLeader.forEach((leader, partitions) -> source.wire()
+                .call(leader, LogCalls.producers(partitions))
+                .forEach((partition, result) -> {
+                    for (ProducerState producer : result.ok() ? result.value() : List.<ProducerState>of()) {
+                        if (producer.lastTimestamp() >= sinceMs || producer.currentTxnStartOffset() >= 0) {
+                            found.computeIfAbsent(partition.topic(), topic -> new TreeSet<>())
+                                    .add(transactionalIds.getOrDefault(
+                                            producer.producerId(), Long.toString(producer.producerId())));
+                        }
+                    }
+                }));
+        return found.entrySet().stream()
+                .collect(Collectors.toMap(Map.Entry::getKey, entry -> List.copyOf(entry.getValue())));
     }
 
     private Map<Long, String> transactionalIds() {
         Map<Long, String> ids = new HashMap<>();
         if (source.supports(ApiKeys.LIST_TRANSACTIONS)) {
             metadata.nodes().keySet().forEach(broker -> source.wire()
-                    .ask(broker, new ListTransactionsRequestData(), reply -> (ListTransactionsResponseData) reply.body())
+                    .ask(broker, new ListTransactionsRequestData(), reply ->
+                            (ListTransactionsResponseData) reply.body())
                     .transactionStates()
                     .forEach(row -> ids.put(row.producerId(), row.transactionalId())));
         }

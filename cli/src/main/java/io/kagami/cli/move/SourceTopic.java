@@ -1,8 +1,8 @@
 package io.kagami.cli.move;
-import java.util.Set;
-import java.util.Map;
-import java.util.List;
 
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 
 /**
  * A topic as the plan has found it on the source.
@@ -10,7 +10,8 @@ import java.util.List;
  * @param configs those in effect
  * @param overrides the keys that it does not inherit
  */
-record SourceTopic(String name, int replicas, Map<String, String> configs, Set<String> overrides, List<LogSample> partitions) {
+record SourceTopic(
+        String name, int replicas, Map<String, String> configs, Set<String> overrides, List<LogSample> partitions) {
     long bytes() {
         return partitions.stream().mapToLong(LogSample::bytes).sum();
     }
@@ -20,7 +21,8 @@ record SourceTopic(String name, int replicas, Map<String, String> configs, Set<S
     }
 
     boolean hasPolicy(String policy) {
-        return List.of(configs.getOrDefault("cleanup.policy", "delete").split("\\s*,\\s*")).contains(policy);
+        return List.of(configs.getOrDefault("cleanup.policy", "delete").split("\\s*,\\s*"))
+                .contains(policy);
     }
 
     /** -1 if there is no limit. */

@@ -1,15 +1,15 @@
 package io.kagami.cli.move;
-import org.apache.kafka.common.TopicPartition;
-import java.util.TreeSet;
-import java.util.Collection;
-import java.util.Set;
-import java.util.Map;
-import java.util.HashMap;
-import java.util.stream.Collectors;
-import java.util.List;
-
 
 import io.kagami.cli.move.GroupReader.Group;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
+
 /** Tells from successive readings of the source who still uses its topics. */
 final class SourceWatch {
     /** A topic is idle when nothing has changed for this long. */
@@ -36,9 +36,13 @@ final class SourceWatch {
     private long groupsFirstReadMs;
 
     /** The readings must cover all partitions of their topics. */
-    void onEnds(Map<TopicPartition, Long> highWatermarks, Map<TopicPartition, Long> lastStable, long askedMs, long nowMs) {
-        written.keySet().retainAll(highWatermarks.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet()));
-Set<String> known = Set.copyOf(written.keySet());
+    void onEnds(
+            Map<TopicPartition, Long> highWatermarks, Map<TopicPartition, Long> lastStable, long askedMs, long nowMs) {
+        written.keySet()
+                .retainAll(highWatermarks.keySet().stream()
+                        .map(TopicPartition::topic)
+                        .collect(Collectors.toSet()));
+        Set<String> known = Set.copyOf(written.keySet());
         highWatermarks.forEach((partition, end) -> {
             if (!end.equals(ends.get(partition))) {
                 written.put(partition.topic(), new Change(nowMs, known.contains(partition.topic())));
@@ -58,7 +62,9 @@ Set<String> known = Set.copyOf(written.keySet());
             listing.groups().forEach((name, group) -> group.offsets().forEach((partition, offset) -> {
                 Group before = groups.groups().get(name);
                 if (before == null || !offset.equals(before.offsets().get(partition))) {
-                    committed.computeIfAbsent(name, any -> new HashMap<>()).put(partition.topic(), new Change(nowMs, true));
+                    committed
+                            .computeIfAbsent(name, any -> new HashMap<>())
+                            .put(partition.topic(), new Change(nowMs, true));
                 }
             }));
         }
@@ -93,7 +99,8 @@ Set<String> known = Set.copyOf(written.keySet());
         Set<String> active = new TreeSet<>();
         ends(topics).forEach((partition, end) -> {
             Change change = written.get(partition.topic());
-            if (stableEnds.getOrDefault(partition, end) < end || (change.seen() && endsAskedMs - change.atMs() < IDLE_MS)) {
+            if (stableEnds.getOrDefault(partition, end) < end
+                    || (change.seen() && endsAskedMs - change.atMs() < IDLE_MS)) {
                 active.add(partition.topic());
             }
         });
@@ -119,6 +126,8 @@ Set<String> known = Set.copyOf(written.keySet());
         return groups != null
                 && groupsAskedMs - groupsFirstReadMs >= IDLE_MS
                 && users(topics, members).equals(Users.NONE)
-                && topics.stream().allMatch(topic -> written.containsKey(topic) && endsAskedMs - written.get(topic).atMs() >= IDLE_MS);
+                && topics.stream()
+                        .allMatch(topic -> written.containsKey(topic)
+                                && endsAskedMs - written.get(topic).atMs() >= IDLE_MS);
     }
 }

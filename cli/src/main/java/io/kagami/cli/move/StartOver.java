@@ -1,27 +1,27 @@
 package io.kagami.cli.move;
-import io.kagami.cli.view.TopicNotes;
-import org.apache.kafka.common.TopicPartition;
-import java.util.Set;
-import java.util.ArrayList;
-import java.util.Optional;
-import io.kagami.protocol.client.admin.TopicCalls;
-import io.kagami.protocol.status.StatusCode;
-import java.util.stream.Stream;
-import java.util.function.Predicate;
-import java.util.Map;
-import io.kagami.protocol.client.ClusterMetadata;
-import org.apache.kafka.common.protocol.Errors;
-import java.util.List;
-
-import io.kagami.cli.view.Numbers;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 
 import io.kagami.cli.move.Finding.Code;
 import io.kagami.cli.move.MoveState.Stage;
-import io.kagami.protocol.ledger.Receipt;
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Offsets;
+import io.kagami.cli.wire.Refused;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.client.admin.TopicCalls;
+import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.Errors;
+
 /** Deletes the target's copy of a topic, so that the topic joins the move again. It deletes only topics that this move has written. */
 record StartOver(MoveContext move) {
     private static final int DELETE_MS = 30_000;
@@ -29,16 +29,19 @@ record StartOver(MoveContext move) {
     /** Stores the operator's decision. */
     void ask(List<String> names, boolean confirmed) {
         Set<String> onSource = move.source().existing(names).topics().keySet();
-        List<String> gone = names.stream().filter(name -> !onSource.contains(name)).toList();
+        List<String> gone =
+                names.stream().filter(name -> !onSource.contains(name)).toList();
         if (!gone.isEmpty()) {
-            throw new Refused("The source no longer has " + TopicNotes.names(gone) + ", so the target may have the only copy. Nothing was changed.");
+            throw new Refused("The source no longer has " + TopicNotes.names(gone)
+                    + ", so the target may have the only copy. Nothing was changed.");
         }
         requireUnused(names);
         if (!confirmed) {
             move.screen()
                     .confirm(
                             "The deletion of a topic is permanent",
-                            "DELETE " + Numbers.of(names.size(), "topic") + " (" + TopicNotes.names(names) + ") on the target "
+                            "DELETE " + Numbers.of(names.size(), "topic") + " (" + TopicNotes.names(names)
+                                    + ") on the target "
                                     + move.target().cluster().servers() + ", and copy again?");
         }
         move.setStage(names, Stage.STARTING_OVER);
@@ -49,13 +52,18 @@ record StartOver(MoveContext move) {
         Map<String, Relay.Topic> topics = move.relay().topics();
         Map<String, Receipt> receipts = move.relay().receipts();
         List<String> finished = names.stream()
-                .filter(name -> receipts.containsKey(name) && topics.getOrDefault(name, Relay.Topic.ABSENT).isHandedOver())
+                .filter(name -> receipts.containsKey(name)
+                        && topics.getOrDefault(name, Relay.Topic.ABSENT).isHandedOver())
                 .toList();
-        Map<TopicPartition, Long> ends = new Offsets(move.target().wire()).ends(move.target().existing(finished));
-        List<String> used = finished.stream().filter(name -> Finish.excess(receipts.get(name), ends) > 0).toList();
+        Map<TopicPartition, Long> ends =
+                new Offsets(move.target().wire()).ends(move.target().existing(finished));
+        List<String> used = finished.stream()
+                .filter(name -> Finish.excess(receipts.get(name), ends) > 0)
+                .toList();
         if (!used.isEmpty()) {
-            throw new Refused("Applications have written to " + TopicNotes.names(used)
-                    + " on the target since the move finished. Nothing was changed. If those records may be lost, delete the topics on the target first.");
+            throw new Refused(
+                    "Applications have written to " + TopicNotes.names(used)
+                            + " on the target since the move finished. Nothing was changed. If those records may be lost, delete the topics on the target first.");
         }
     }
 
@@ -82,17 +90,22 @@ record StartOver(MoveContext move) {
     }
 
     private static boolean isReplaced(Relay.Topic topic) {
-        return topic.failures().stream()
-                .anyMatch(failure -> Stream.of(StatusCode.TOPIC_RECREATED, StatusCode.TOPIC_DELETED, StatusCode.SOURCE_OFFSET_DECREASED)
-                        .anyMatch(failure::is));
+        return topic.failures().stream().anyMatch(failure -> Stream.of(
+                        StatusCode.TOPIC_RECREATED, StatusCode.TOPIC_DELETED, StatusCode.SOURCE_OFFSET_DECREASED)
+                .anyMatch(failure::is));
     }
 
-    private static List<String> where(List<String> names, Map<String, Relay.Topic> topics, Predicate<Relay.Topic> test) {
-        return names.stream().filter(name -> test.test(topics.getOrDefault(name, Relay.Topic.ABSENT))).toList();
+    private static List<String> where(
+            List<String> names, Map<String, Relay.Topic> topics, Predicate<Relay.Topic> test) {
+        return names.stream()
+                .filter(name -> test.test(topics.getOrDefault(name, Relay.Topic.ABSENT)))
+                .toList();
     }
 
     private static List<String> without(List<String> names, List<Finding> failures) {
-        return names.stream().filter(name -> failures.stream().noneMatch(failure -> name.equals(failure.topic()))).toList();
+        return names.stream()
+                .filter(name -> failures.stream().noneMatch(failure -> name.equals(failure.topic())))
+                .toList();
     }
 
     private Optional<Finding> delete(String name) {
@@ -101,11 +114,17 @@ record StartOver(MoveContext move) {
         if (metadata.topics().isEmpty()) {
             return Optional.empty();
         }
-        Result<Void> result = target.wire().call(metadata.controllerId(), TopicCalls.delete(metadata.topics().get(name).topicId(), DELETE_MS));
+        Result<Void> result = target.wire()
+                .call(
+                        metadata.controllerId(),
+                        TopicCalls.delete(metadata.topics().get(name).topicId(), DELETE_MS));
         if (result.error() == Errors.TOPIC_AUTHORIZATION_FAILED) {
-            return Optional.of(Code.TARGET_DENIES.of(name, "the target denies DELETE on the topic. Allow that to the principal of --to-config"));
+            return Optional.of(Code.TARGET_DENIES.of(
+                    name, "the target denies DELETE on the topic. Allow that to the principal of --to-config"));
         } else if (!result.ok() && result.error() != Errors.UNKNOWN_TOPIC_ID) {
-            return Optional.of(Code.ERROR.of(name, "the target has not deleted the topic: " + Wire.sentence(result.errorCode(), result.message())));
+            return Optional.of(Code.ERROR.of(
+                    name,
+                    "the target has not deleted the topic: " + Wire.sentence(result.errorCode(), result.message())));
         }
         return Pauses.until(DELETE_MS, () -> target.brokersWith(name) == 0)
                 ? Optional.empty()

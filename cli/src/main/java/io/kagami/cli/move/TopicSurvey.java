@@ -1,40 +1,40 @@
 package io.kagami.cli.move;
-import java.util.Objects;
-import java.util.Optional;
-import org.apache.kafka.common.IsolationLevel;
-import java.util.stream.IntStream;
-import java.util.function.Consumer;
-import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.message.MetadataRequestData;
-import java.util.TreeSet;
-import io.kagami.protocol.records.CommitFilter;
-import java.util.LinkedHashSet;
-import org.apache.kafka.common.message.FetchRequestData;
-import io.kagami.protocol.client.admin.ConfigCalls;
-import java.util.Set;
-import org.apache.kafka.common.message.MetadataResponseData;
-import java.util.TreeMap;
-import io.kagami.protocol.records.BatchView;
-import java.util.List;
-import java.util.LinkedHashMap;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.message.FetchResponseData;
-import java.util.ArrayList;
-import java.util.Map;
-import io.kagami.protocol.records.RecordBatches;
-import java.util.HashMap;
-import io.kagami.protocol.client.ClusterMetadata;
-import org.apache.kafka.common.protocol.Errors;
 
+import io.kagami.cli.move.Finding.Code;
+import io.kagami.cli.wire.Offsets;
 import io.kagami.cli.wire.Wire;
-
-import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
-import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
-import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.admin.ConfigCalls;
 import io.kagami.protocol.client.admin.ConfigEntry;
 import io.kagami.protocol.client.admin.Result;
-import io.kagami.cli.wire.Offsets;
-import io.kagami.cli.move.Finding.Code;
+import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.CommitFilter;
+import io.kagami.protocol.records.RecordBatches;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.Errors;
+
 /** Reads the configs and sizes of the source's topics, and samples their logs. */
 final class TopicSurvey {
     private static final int SAMPLE_BYTES = 128 << 10;
@@ -46,7 +46,7 @@ final class TopicSurvey {
     private static final int PER_PARTITION_MAX = 16;
     private static final int PARTITIONS_AT_ONCE = 64;
     private static final int TOPICS_AT_ONCE = 500;
-private static final int FETCH_BY_NAME_MAX = 12;
+    private static final int FETCH_BY_NAME_MAX = 12;
 
     private final Side source;
     private final Wire wire;
@@ -77,7 +77,8 @@ private static final int FETCH_BY_NAME_MAX = 12;
             var configs = wire.call(source.anyBroker(), ConfigCalls.describe(ConfigCalls.TOPIC, names, null));
             Map<String, Integer> replicas = replicas(source, names);
             for (String name : names) {
-                List<LogSample> partitions = IntStream.range(0, metadata.topics().get(name).partitions().size())
+                List<LogSample> partitions = IntStream.range(
+                                0, metadata.topics().get(name).partitions().size())
                         .mapToObj(number -> samples.get(new TopicPartition(name, number)))
                         .toList();
                 Result<List<ConfigEntry>> config = configs.get(name);
@@ -102,9 +103,12 @@ private static final int FETCH_BY_NAME_MAX = 12;
         }
         if (!denied.isEmpty()) {
             return Optional.of(Code.SOURCE_DENIES.of(
-                    topic, "the source denies " + String.join(" and ", denied) + " on the topic. Allow that to the principal of --from-config"));
+                    topic,
+                    "the source denies " + String.join(" and ", denied)
+                            + " on the topic. Allow that to the principal of --from-config"));
         } else if (!configs.ok()) {
-            return Optional.of(Code.ERROR.of(topic, "the source does not return the topic's configs: " + configs.reason()));
+            return Optional.of(
+                    Code.ERROR.of(topic, "the source does not return the topic's configs: " + configs.reason()));
         }
         return partitions.stream().anyMatch(Objects::isNull)
                 ? Optional.of(Code.ERROR.of(topic, "a partition has no leader on the source"))
@@ -115,17 +119,23 @@ private static final int FETCH_BY_NAME_MAX = 12;
     static Map<String, Integer> replicas(Side side, List<String> names) {
         MetadataRequestData request = new MetadataRequestData()
                 .setAllowAutoTopicCreation(false)
-                .setTopics(names.stream().map(name -> new MetadataRequestData.MetadataRequestTopic().setName(name)).toList());
+                .setTopics(names.stream()
+                        .map(name -> new MetadataRequestData.MetadataRequestTopic().setName(name))
+                        .toList());
         Map<String, Integer> replicas = new HashMap<>();
-        side.wire().ask(side.anyBroker(), request, reply -> (MetadataResponseData) reply.body())
+        side.wire()
+                .ask(side.anyBroker(), request, reply -> (MetadataResponseData) reply.body())
                 .topics()
-                .forEach(topic -> topic.partitions().forEach(row -> replicas.merge(topic.name(), row.replicaNodes().size(), Math::min)));
+                .forEach(topic -> topic.partitions()
+                        .forEach(row ->
+                                replicas.merge(topic.name(), row.replicaNodes().size(), Math::min)));
         return replicas;
     }
 
     /** The first round includes empty partitions, because it also finds the missing ACLs. */
     private void sample(ClusterMetadata metadata, Map<TopicPartition, LogSample> samples) {
-        long filled = samples.values().stream().filter(sample -> !sample.isComplete()).count();
+        long filled =
+                samples.values().stream().filter(sample -> !sample.isComplete()).count();
         int rounds = (int) Math.max(PER_PARTITION_MIN, Math.min(PER_PARTITION_MAX, SAMPLES / Math.max(1, filled)));
         for (int left = rounds; left > 0; left--) {
             Map<Integer, List<TopicPartition>> byLeader = new TreeMap<>();
@@ -134,18 +144,24 @@ private static final int FETCH_BY_NAME_MAX = 12;
                     TopicPartition partition = new TopicPartition(topic.name(), info.partition());
                     LogSample sample = samples.get(partition);
                     if (sample != null && (left == rounds || !sample.isComplete())) {
-                        byLeader.computeIfAbsent(info.leader(), leader -> new ArrayList<>()).add(partition);
+                        byLeader.computeIfAbsent(info.leader(), leader -> new ArrayList<>())
+                                .add(partition);
                     }
                 }
             }
             int samplesLeft = left;
-            byLeader.forEach((leader, partitions) ->
-                    slices(partitions, PARTITIONS_AT_ONCE).forEach(slice -> fetch(metadata, leader, slice, samples, samplesLeft)));
+            byLeader.forEach((leader, partitions) -> slices(partitions, PARTITIONS_AT_ONCE)
+                    .forEach(slice -> fetch(metadata, leader, slice, samples, samplesLeft)));
         }
     }
 
     /** A broker exceeds the limit only for the first partition that has records, so those with larger batches are fetched again. */
-    private void fetch(ClusterMetadata metadata, int leader, List<TopicPartition> partitions, Map<TopicPartition, LogSample> samples, int samplesLeft) {
+    private void fetch(
+            ClusterMetadata metadata,
+            int leader,
+            List<TopicPartition> partitions,
+            Map<TopicPartition, LogSample> samples,
+            int samplesLeft) {
         Set<TopicPartition> open = new LinkedHashSet<>(partitions);
         for (int before = Integer.MAX_VALUE; !open.isEmpty() && open.size() < before; ) {
             before = open.size();
@@ -154,7 +170,9 @@ private static final int FETCH_BY_NAME_MAX = 12;
             for (TopicPartition partition : open) {
                 Uuid id = metadata.topics().get(partition.topic()).topicId();
                 names.put(id, partition.topic());
-                topics.computeIfAbsent(partition.topic(), name -> new FetchTopic().setTopic(name).setTopicId(id))
+                topics.computeIfAbsent(
+                                partition.topic(),
+                                name -> new FetchTopic().setTopic(name).setTopicId(id))
                         .partitions()
                         .add(new FetchPartition()
                                 .setPartition(partition.partition())
@@ -181,8 +199,6 @@ private static final int FETCH_BY_NAME_MAX = 12;
         }
     }
 
-    
-
     /** Returns whether the partition needs no further fetch in this round. */
     private boolean take(String topic, PartitionData data, LogSample sample, int samplesLeft) {
         if (data.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()) {
@@ -192,7 +208,10 @@ private static final int FETCH_BY_NAME_MAX = 12;
             return true;
         }
         List<BatchView> batches = RecordBatches.of(RecordBatches.bytes(data.records()));
-        sample.add(batches, new CommitFilter(Objects.requireNonNullElse(data.abortedTransactions(), List.of())), samplesLeft);
+        sample.add(
+                batches,
+                new CommitFilter(Objects.requireNonNullElse(data.abortedTransactions(), List.of())),
+                samplesLeft);
         return !batches.isEmpty();
     }
 

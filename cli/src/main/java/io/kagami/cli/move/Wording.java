@@ -1,20 +1,20 @@
 package io.kagami.cli.move;
-import io.kagami.protocol.status.Notice;
-import java.util.EnumSet;
-import java.util.regex.Pattern;
-import java.util.Set;
-import java.util.Optional;
-import io.kagami.protocol.status.StatusCode;
-import java.util.Map;
-import java.util.stream.Stream;
-import java.util.HashMap;
-import io.kagami.protocol.Printable;
-import java.util.function.UnaryOperator;
-import java.util.List;
-import java.util.regex.Matcher;
-
 
 import io.kagami.cli.move.Finding.Fix;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
 /** Says in the words of a move what the node has reported. The node's remedies are commands for a cluster that the operator does not have. */
 final class Wording {
     /** The forecast and the receipt cover these. */
@@ -24,7 +24,9 @@ final class Wording {
             StatusCode.PUSH_ADDS_PARTITIONS,
             StatusCode.PUSH_BACKLOG,
             StatusCode.PUSH_ADVANCES,
-            StatusCode.PUSH_HOLES,StatusCode.PUSH_FILLERS, StatusCode.PUSH_TRANSACTION_RATE,
+            StatusCode.PUSH_HOLES,
+            StatusCode.PUSH_FILLERS,
+            StatusCode.PUSH_TRANSACTION_RATE,
             StatusCode.PUSH_CONFIGS,
             StatusCode.PUSH_MARKER_CLIENTS,
             StatusCode.PUSH_EXCLUDED_CONFIGS,
@@ -34,7 +36,8 @@ final class Wording {
             StatusCode.HANDOVER_OLDER_RECORDS);
 
     /** A sentence that names a command of the node. */
-    private static final Pattern COMMAND = Pattern.compile("(?i)(^|[.;] )([^.;]|[.;](?! ))*(`|\\bmirrors \\w+ command| --[a-z])([^.;]|[.;](?! ))*");
+    private static final Pattern COMMAND =
+            Pattern.compile("(?i)(^|[.;] )([^.;]|[.;](?! ))*(`|\\bmirrors \\w+ command| --[a-z])([^.;]|[.;](?! ))*");
 
     private static final List<Map.Entry<String, String>> TERMS = List.of(
             Map.entry("the mirror's principal", "the move's principal"),
@@ -59,10 +62,10 @@ final class Wording {
     }
 
     static Finding of(String topic, Notice notice) {
-        Optional<StatusCode> known = Stream.of(StatusCode.values()).filter(notice::is).findAny();
+        Optional<StatusCode> known =
+                Stream.of(StatusCode.values()).filter(notice::is).findAny();
         Fix fix = known.map(Wording::fix).orElse(Fix.NONE);
-        String text = known.map(code -> text(code, notice.values()))
-                .orElseGet(() -> cause(notice));
+        String text = known.map(code -> text(code, notice.values())).orElseGet(() -> cause(notice));
         return new Finding(notice.code(), topic, text, fix);
     }
 
@@ -125,37 +128,56 @@ final class Wording {
         UnaryOperator<String> value = name -> Printable.text(values.getOrDefault(name, "?"));
         return switch (code) {
             case PUSH_DENIED ->
-                "the target denies " + value.apply("operations") + " on " + value.apply("resource") + ". Allow that to the principal of --to-config";
+                "the target denies " + value.apply("operations") + " on " + value.apply("resource")
+                        + ". Allow that to the principal of --to-config";
             case READ_DENIED -> "the source denies READ on the topic. Allow that to the principal of --from-config";
-            case PUSH_UNSUPPORTED -> "the target needs Apache Kafka 2.8 or later, and message format 2: " + plain(value.apply("reason"));
+            case PUSH_UNSUPPORTED ->
+                "the target needs Apache Kafka 2.8 or later, and message format 2: " + plain(value.apply("reason"));
             case PUSH_MORE_PARTITIONS ->
                 "the topic has " + value.apply("target") + " partitions on the target, but " + value.apply("partitions")
                         + " on the source. Delete it on the target, or add the partitions on the source";
-            case PUSH_ACTIVE_WRITERS -> "producers are writing to the target's topic. Stop them; they belong on the source until the move has finished";
+            case PUSH_ACTIVE_WRITERS ->
+                "producers are writing to the target's topic. Stop them; they belong on the source until the move has finished";
             case PUSH_ACTIVE_CONSUMERS, HANDOVER_TARGET_GROUPS ->
-                "the groups " + value.apply("groups") + " have members on the target. Stop them until the move has finished";
-            case PUSH_MARKER_CLIENTS -> "the target gets abort markers where offsets have no record. kafka-python 2.0.2 delivers them as records, and @platformatic/kafka 1.35.0 can crash on them";
-case PUSH_OTHER_TOPIC -> "the target uses this name for a topic of its own";
+                "the groups " + value.apply("groups")
+                        + " have members on the target. Stop them until the move has finished";
+            case PUSH_MARKER_CLIENTS ->
+                "the target gets abort markers where offsets have no record. kafka-python 2.0.2 delivers them as records, and @platformatic/kafka 1.35.0 can crash on them";
+            case PUSH_OTHER_TOPIC -> "the target uses this name for a topic of its own";
             case PUSH_CONFIGS_CONFLICT ->
-                "somebody else has set " + value.apply("configs") + " on the target, which would alter the copied records. Undo that";
+                "somebody else has set " + value.apply("configs")
+                        + " on the target, which would alter the copied records. Undo that";
             case PUSH_EXCEEDS_RETENTION ->
-                "partition " + value.apply("partition") + " takes about " + value.apply("bytes") + " bytes on the target, so retention.bytes="
-                        + value.apply("limit") + " would delete records there. Raise it on the source";
+                "partition " + value.apply("partition") + " takes about " + value.apply("bytes")
+                        + " bytes on the target, so retention.bytes=" + value.apply("limit")
+                        + " would delete records there. Raise it on the source";
             case PUSH_FENCING -> "up to " + value.apply("seconds") + " s for writes that may still reach the target";
             case PUSH_CONFIGS_KEPT -> "the target's topic keeps the configs of the copy, such as unlimited retention";
             case TOPIC_DELETED -> "the topic was deleted on the source";
-            case TOPIC_RECREATED, SOURCE_OFFSET_DECREASED, PARTITIONS_REMOVED -> "the topic was deleted and created again on the source";
-            case LOGS_DIVERGE, EMPTY_LOG_DIVERGES, DIVERGENCE_NOT_LOCATED, TAIL_DIFFERS, LOCAL_RECORDS, NO_ALIGNMENT_POSITION, EPOCH_DECREASED ->
+            case TOPIC_RECREATED, SOURCE_OFFSET_DECREASED, PARTITIONS_REMOVED ->
+                "the topic was deleted and created again on the source";
+            case LOGS_DIVERGE,
+                    EMPTY_LOG_DIVERGES,
+                    DIVERGENCE_NOT_LOCATED,
+                    TAIL_DIFFERS,
+                    LOCAL_RECORDS,
+                    NO_ALIGNMENT_POSITION,
+                    EPOCH_DECREASED ->
                 "the source has lost or replaced records that were already copied, as after an unclean leader election";
             case COMPACTION_GAP ->
                 "the copy has paused for longer than delete.retention.ms, so the target may keep keys that the source has deleted";
-            case RETENTION_GAP, PUSH_SKIPPED -> "the source has deleted records before they were copied, so neither cluster has them";
-            case HANDOVER_TRIAL_COMMITS -> "somebody has committed offsets for the groups " + value.apply("groups") + " on the target. Stop those consumers. --force replaces their offsets with those of the source";
+            case RETENTION_GAP, PUSH_SKIPPED ->
+                "the source has deleted records before they were copied, so neither cluster has them";
+            case HANDOVER_TRIAL_COMMITS ->
+                "somebody has committed offsets for the groups " + value.apply("groups")
+                        + " on the target. Stop those consumers. --force replaces their offsets with those of the source";
             case HANDOVER_COMMIT_FAILED ->
                 "the target refuses the offsets of group " + value.apply("group") + ": " + plain(value.apply("reason"));
             case NOT_HANDED_OVER -> "the target was not ready within " + value.apply("seconds") + " s";
             case NOT_DRAINED -> "the source was not confirmed to be idle: " + plain(value.apply("reason"));
-            case HANDOVER_CANCELLED -> "the topic has not finished" + (values.containsKey("reason") ? ": " + plain(value.apply("reason")) : "");
+            case HANDOVER_CANCELLED ->
+                "the topic has not finished"
+                        + (values.containsKey("reason") ? ": " + plain(value.apply("reason")) : "");
             case HANDOVER_PENDING -> "the target has not confirmed the last step: " + plain(value.apply("reason"));
             default -> null;
         };

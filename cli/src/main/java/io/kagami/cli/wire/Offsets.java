@@ -32,11 +32,11 @@ public final class Offsets {
     }
 
     /** The end as a reader of committed records sees it: the last stable offset. */
-public Map<TopicPartition, Long> stableEnds(ClusterMetadata metadata) {
-return list(metadata, OffsetQuery.LAST_STABLE);
-}
+    public Map<TopicPartition, Long> stableEnds(ClusterMetadata metadata) {
+        return list(metadata, OffsetQuery.LAST_STABLE);
+    }
 
-/** Partitions without a leader, or whose leader refuses, are absent. */
+    /** Partitions without a leader, or whose leader refuses, are absent. */
     private Map<TopicPartition, Long> list(ClusterMetadata metadata, OffsetQuery query) {
         Map<TopicPartition, Long> offsets = new HashMap<>();
         wire.callLeaders(leaders(metadata), partitions -> OffsetCalls.list(partitions, query, partition -> -1))

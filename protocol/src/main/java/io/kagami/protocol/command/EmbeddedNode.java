@@ -1,9 +1,9 @@
 package io.kagami.protocol.command;
+
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
-import java.io.IOException;
 import java.util.function.Consumer;
-
 
 /** Runs a single node inside the calling process. The broker provides it as a service, so that the CLI need not depend on the broker. */
 public interface EmbeddedNode {

@@ -28,6 +28,7 @@ import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.partition.core.FullDisks;
 import io.kagami.log.core.ProducerIdRange;
 import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Forwarding;
@@ -48,6 +49,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -59,7 +61,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -139,9 +140,19 @@ public final class ClusterMetadataPort implements LocalCluster {
 
     @Override
     public Map<String, String> sourceClusterIds() {
-        return cluster.image().mirrors().values().stream()
-                .filter(mirror -> mirror.sourceClusterId() != null)
-                .collect(Collectors.toMap(MirrorSpec::name, MirrorSpec::sourceClusterId));
+        Map<String, String> ids = new HashMap<>();
+        for (MirrorSpec mirror : cluster.image().mirrors().values()) {
+            // A mirror that is told its source's ID never stores one.
+            String id = mirror.sourceClusterId() != null
+                    ? mirror.sourceClusterId()
+                    : mirror.configs()
+                            .getOrDefault(MirrorKey.SOURCE_CLUSTER_ID.key(), "")
+                            .strip();
+            if (!id.isEmpty()) {
+                ids.put(mirror.name(), id);
+            }
+        }
+        return ids;
     }
 
     @Override

@@ -1,15 +1,4 @@
 package io.kagami.broker;
-import java.util.Properties;
-import java.nio.charset.StandardCharsets;
-import io.kagami.protocol.command.EmbeddedNode;
-import java.nio.file.Path;
-import java.io.ByteArrayOutputStream;
-import java.time.InstantSource;
-import java.util.Map;
-import java.io.IOException;
-import java.util.function.Consumer;
-import org.slf4j.LoggerFactory;
-
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
@@ -19,9 +8,19 @@ import ch.qos.logback.core.rolling.FixedWindowRollingPolicy;
 import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.util.FileSize;
+import io.kagami.protocol.command.EmbeddedNode;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.Properties;
+import java.util.function.Consumer;
+import org.slf4j.LoggerFactory;
 
 /** The broker as the node of {@code kagami move}. */
-public final class EmbeddedBroker implements EmbeddedNode {
+public final class InProcessNode implements EmbeddedNode {
     private static final long LOG_BYTES_MAX = 8 << 20;
 
     @Override
@@ -30,7 +29,7 @@ public final class EmbeddedBroker implements EmbeddedNode {
             logTo(log, context);
         }
         Broker broker = Broker.start(parse(configs), InstantSource.system(), (what, failure) -> {
-            LoggerFactory.getLogger(EmbeddedBroker.class).error(what, failure);
+            LoggerFactory.getLogger(InProcessNode.class).error(what, failure);
             onFatal.accept(what);
         });
         return new Running() {
@@ -51,7 +50,8 @@ public final class EmbeddedBroker implements EmbeddedNode {
         properties.putAll(configs);
         ByteArrayOutputStream escaped = new ByteArrayOutputStream();
         properties.store(escaped, null);
-        return BrokerConfigReader.parse(escaped.toString(StandardCharsets.US_ASCII).lines().toList(), "the embedded node");
+        return BrokerConfigReader.parse(
+                escaped.toString(StandardCharsets.US_ASCII).lines().toList(), "the embedded node");
     }
 
     /** Keeps the file and one predecessor, because the disk may be small. */
