@@ -24,6 +24,7 @@ final class Catalogue {
 
         rows.addAll(LinkRow.all());
         rows.addAll(PushRow.ALL);
+        rows.addAll(List.of(PushHolesRow.SPARSE, PushHolesRow.TRANSACTIONS));
         rows.addAll(List.of(MoveRow.NONE, MoveRow.ZSTD, MovePauseRow.SMALL, MovePauseRow.USUAL, MovePauseRow.LARGE));
         rows.add(new VerifyRow());
         rows.add(new ScrubRow());

@@ -67,7 +67,9 @@ public enum Feature {
     /** The list of kept records, an accept, the expiry, and the deletion of a mirrored topic. */
     KEPT_RECORDS(8),
     /** A topic can be pushed while it is mirrored. */
-    RELAY(8);
+    RELAY(8),
+    /** A push can write fillers, and stores the stages and proofs of their sweeps. */
+    FILLERS(8);
 
     private final int metadataVersion;
 

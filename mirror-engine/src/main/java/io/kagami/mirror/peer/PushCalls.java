@@ -22,14 +22,21 @@ public interface PushCalls {
      *
      * @param canFill whether the principal may delete the records that advance an empty log
      * @param retention if it is not empty, an empty target gets only the records that it retains with these configs
+     * @param sweeps whether the target's cleaner can remove fillers
      */
-    record Target(Uuid topicId, TargetLog log, boolean compacted, boolean canFill, Map<String, String> retention) {
+    record Target(
+            Uuid topicId,
+            TargetLog log,
+            boolean compacted,
+            boolean canFill,
+            Map<String, String> retention,
+            boolean sweeps) {
         public Target {
             retention = Objects.requireNonNullElse(retention, Map.of());
         }
 
         public Target(Uuid topicId, TargetLog log, boolean compacted, boolean canFill) {
-            this(topicId, log, compacted, canFill, Map.of());
+            this(topicId, log, compacted, canFill, Map.of(), false);
         }
 
         /** As if the log ended at the offset. */
@@ -39,7 +46,8 @@ public interface PushCalls {
                     new TargetLog(log.leader(), log.startOffset(), offset, offset, offset, log.producers()),
                     compacted,
                     canFill,
-                    retention);
+                    retention,
+                    sweeps);
         }
     }
 
@@ -112,8 +120,8 @@ public interface PushCalls {
     /** Appends the first committed records of the range, each once. Requires format version 10, as does the next. */
     CompletionStage<AppendStep> appendTail(MirrorPartition partition, Append append);
 
-    /** What the push of a mirrored log into a new topic would cost. See {@link Target#retention}. */
-    CompletionStage<PushCost> estimate(MirrorPartition partition, Map<String, String> retention);
+    /** What the push of a mirrored log into a new topic would cost. The other parameters are those of a {@link Target}. */
+    CompletionStage<PushCost> estimate(MirrorPartition partition, Map<String, String> retention, boolean sweeps);
 
     /** @param offset the range's common offset, unless records below it differ or records above it are equal */
     record TailStart(long offset) {}

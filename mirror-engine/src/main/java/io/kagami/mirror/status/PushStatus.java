@@ -12,13 +12,24 @@ import java.util.List;
  *
  * @param comparedOffset the records below are equal on the target, or were deleted on this cluster
  * @param finalAtIndex the {@code Push.index} of the handover for which the whole log is pushed and compared, and can no longer grow
+ * @param readyToSweep whether its topic has fillers, and it has pushed and compared enough for a sweep
  */
 public record PushStatus(
         MirrorPartition id,
         MirrorPartitionDescription description,
         long comparedOffset,
         long sizeInBytes,
-        long finalAtIndex) {
+        long finalAtIndex,
+        boolean readyToSweep) {
+    public PushStatus(
+            MirrorPartition id,
+            MirrorPartitionDescription description,
+            long comparedOffset,
+            long sizeInBytes,
+            long finalAtIndex) {
+        this(id, description, comparedOffset, sizeInBytes, finalAtIndex, false);
+    }
+
     /** @param failure the stored one, or null */
     public static PushStatus unknown(MirrorPartition id, Notice failure, String reason) {
         Notice note = StatusCode.STATE_UNKNOWN.of(reason);

@@ -108,6 +108,19 @@ public final class RecordCursor {
         return in.slice(contentAt, in.position() - contentAt);
     }
 
+    /** Whether the {@link #content} begins with the remaining bytes of the prefix. It allocates nothing. */
+    public boolean contentStartsWith(ByteBuffer prefix) {
+        int length = prefix.remaining();
+        if (in.position() - contentAt < length) {
+            return false;
+        }
+        int equal = 0;
+        while (equal < length && in.get(contentAt + equal) == prefix.get(prefix.position() + equal)) {
+            equal++;
+        }
+        return equal == length;
+    }
+
     /** A view, or null. */
     public ByteBuffer key() {
         ByteBuffer content = content();

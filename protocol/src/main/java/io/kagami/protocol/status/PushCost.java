@@ -47,22 +47,6 @@ public record PushCost(
         this(offsets, bytes, leading, holes, holeRuns, extrapolatedHoles, 0, 0);
     }
 
-    /** Per partition. */
-    public static final long HOLES_MAX = 10_000_000;
-
-    public boolean isTooSparse() {
-        return holes - extrapolatedHoles > HOLES_MAX;
-    }
-
-    public Optional<Notice> refusal(int partition) {
-        if (leading > 1_000_000_000) {
-            return Optional.of(StatusCode.PUSH_START_TOO_HIGH.of(partition, leading, 1_000_000_000));
-        }
-        return isTooSparse()
-                ? Optional.of(StatusCode.PUSH_TOO_SPARSE.of(partition, holes, HOLES_MAX))
-                : Optional.empty();
-    }
-
     public PushCost plus(PushCost other) {
         return new PushCost(
                 offsets + other.offsets,

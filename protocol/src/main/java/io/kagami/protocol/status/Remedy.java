@@ -329,6 +329,11 @@ public enum Remedy {
                     "deletes the target's topic and leaves its own records only in salvage files"),
             "push NAME --topics TOPICS --recreate"),
     EXPORT("Copy the topic with `kagami storage export ...`, and push from there"),
+    REPAIR_CLEANER(
+            "Get the target's brokers and their log cleaners running, and the push tries again by itself",
+            new Destructive(
+                    "To use markers instead, end the push with --off, and run `kagami mirrors push NAME --topics TOPICS --recreate` while the cleaner is off",
+                    "deletes the target's topic")),
     ALLOW_ON_TARGET("Add these ACLs on the target", "recover NAME --topics TOPICS"),
     STOP_WRITERS("Stop them, and let their transactions end"),
     DELETE_OLDER(

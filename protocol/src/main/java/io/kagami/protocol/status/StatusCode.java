@@ -181,7 +181,8 @@ public enum StatusCode {
             DIFFERS,
             "the offset gap is an estimate, not a bound; a consumer whose stored offset is above it can skip or reread records"),
     OFFSET_GAP_BLOCKS_PUSH(
-            DIFFERS, "a push is refused above {limit} skipped offsets in a partition, so a failback needs an export"),
+            DIFFERS,
+            "a push of an earlier release is refused above {limit} skipped offsets in a partition, so a failback needs an export"),
     OFFSET_GAP_END_UNKNOWN(
             SKIPS,
             "the source's end offset is not known for these partitions, so their offset gap counts from the mirrored end: {names}"),
@@ -1177,6 +1178,11 @@ public enum StatusCode {
             DIFFERS,
             "about {offsets} offsets without a visible record become fillers, which the target's cleaner removes before the handover;"
                     + " that costs it about {seconds} s of CPU time and up to {megabytes} MB; keep its consumers away until then"),
+    PUSH_NO_FILLERS(DIFFERS, "the gaps become markers instead of the cheaper fillers, because {reason}"),
+    PUSH_FILLERS_LEFT(
+            DIFFERS,
+            "the target's partition {partitions} can have fillers, which consumers see as records without a key and with the header kagami.filler;"
+                    + " a later push of the topic removes them"),
     PUSH_TRANSACTION_RATE(
             DIFFERS,
             "a partition ends about {rate} transactions per second, and a push writes the markers of about {limit},"
@@ -1263,6 +1269,10 @@ public enum StatusCode {
             DIFFERS,
             "the target has deleted records that this cluster retains, in partition {partitions}",
             Remedy.RECREATE_TARGET),
+    PUSH_FILLERS_UNSWEPT(
+            DIFFERS,
+            "an earlier push has left fillers in the target's partition {partitions}, and they cannot be removed, because {reason}",
+            Remedy.RECREATE_TARGET),
     PUSH_TOPIC_TAKEN(
             DIFFERS,
             "another client has created the target's topic before the push could; stop the clients that use it, and save any records that it has;"
@@ -1285,12 +1295,12 @@ public enum StatusCode {
             "the topic has {target} partitions on the target and {partitions} on this cluster; end a running push with --off, and add the missing ones on this cluster"),
     PUSH_START_TOO_HIGH(
             DIFFERS,
-            "partition {partition} starts {offsets} offsets above the target's end, and a push fills at most {limit}",
+            "partition {partition} starts {offsets} offsets above the target's end, and a push of an earlier release fills at most {limit}",
             Remedy.EXPORT),
     PUSH_TOO_SPARSE(
             DIFFERS,
-            "partition {partition} has about {offsets} offsets without a visible record, and a push fills at most {limit}",
-            Remedy.EXPORT),
+            "partition {partition} has about {offsets} offsets without a visible record, and a push of an earlier release fills at most {limit}",
+            Remedy.RECOVER),
 
     // Failures and delays of a pushed partition
     PUSH_FOREIGN_WRITE(
@@ -1313,6 +1323,15 @@ public enum StatusCode {
     PUSH_RETRYING(DIFFERS, "the push is retrying: {reason}"),
     PUSH_OPEN_TRANSACTION(DIFFERS, "waiting for the transaction that is open at offset {offset}"),
     PUSH_SKIPPED(DIFFERS, "{offsets} offsets were deleted on this cluster before they were pushed"),
+    PUSH_AWAITS_SWEEP(
+            DIFFERS, "the topic has fillers on the target, which are removed once all its partitions have caught up"),
+    PUSH_SWEEPING(
+            DIFFERS,
+            "writes pause while the target's cleaner removes the topic's fillers<; waiting for its broker {broker}>"),
+    PUSH_SWEEP_STALLED(
+            DIFFERS,
+            "the target's fillers are not removed, so no handover is possible: {reason}",
+            Remedy.REPAIR_CLEANER),
     PUSH_FAILED(DIFFERS, "the push has failed for {partitions}; the first because {reason}"),
 
     // Handovers

@@ -1,6 +1,7 @@
 package io.kagami.broker.metadata.core;
 
 import io.kagami.mirror.copy.align.core.CopyBack;
+import io.kagami.mirror.push.core.Fillers;
 import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.push.core.TargetConfigs;
@@ -22,36 +23,43 @@ import java.util.stream.Stream;
 
 /** The bytes of pushes, in metadata records and snapshots. */
 final class PushCodec {
+    private static final int PAUSED = 1;
+
+    /** Requires format 10: the target's configs are followed by its seal size. */
+    private static final int FILLS = 2;
 
     private PushCodec() {}
 
     static void write(ByteWriter out, Push push) {
         out.string(push.mirror()).int64(push.id()).int64(push.index());
-        out.string(push.stage().name()).int8(push.paused() ? 1 : 0);
         Push.Target target = push.target();
+        out.string(push.stage().name()).int8((push.paused() ? PAUSED : 0) | (target.sealBytes() > 0 ? FILLS : 0));
         out.uuid(target.topicId())
                 .int64(target.producerId())
                 .int64(target.producerExpiryMs())
                 .int32(target.batchBytes());
         out.strings(target.configs().values())
                 .list(new TreeSet<>(target.configs().overridden()), out::string);
+        if (target.sealBytes() > 0) {
+            out.int32(target.sealBytes());
+        }
         out.list(push.partitions(), each -> write(out, each));
     }
 
     static Push readPush(ByteReader in) {
-        return new Push(
-                in.string(),
+        String mirror = in.string();
+        long id = in.int64();
+        long index = in.int64();
+        Push.Stage stage = Push.Stage.valueOf(in.string());
+        int flags = in.int8();
+        Push.Target target = new Push.Target(
+                in.uuid(),
                 in.int64(),
                 in.int64(),
-                Push.Stage.valueOf(in.string()),
-                in.int8() != 0,
-                new Push.Target(
-                        in.uuid(),
-                        in.int64(),
-                        in.int64(),
-                        in.int32(),
-                        new TargetConfigs(in.strings(), Set.copyOf(in.list(in::string)))),
-                in.list(() -> readProgress(in)));
+                in.int32(),
+                new TargetConfigs(in.strings(), Set.copyOf(in.list(in::string))),
+                (flags & FILLS) == 0 ? 0 : in.int32());
+        return new Push(mirror, id, index, stage, (flags & PAUSED) != 0, target, in.list(() -> readProgress(in)));
     }
 
     static void write(ByteWriter out, PushProgress progress) {
@@ -61,13 +69,18 @@ final class PushCodec {
                 .int64(progress.compaction().mostOffset())
                 .int64(progress.compaction().lastOffset());
         out.int64(progress.verifiedOffset()).int64(progress.confirmedOffset());
-        out.int32(progress.generation()).int32(progress.owner());
+        // Requires format 10: the complement of the generation announces the fillers.
+        boolean filled = !progress.fillers().equals(Fillers.NONE);
+        out.int32(filled ? ~progress.generation() : progress.generation()).int32(progress.owner());
         out.list(Stream.ofNullable(progress.failure()).toList(), cause -> out.string(cause.code())
                 .strings(cause.values()));
+        if (filled) {
+            write(out, progress.fillers());
+        }
     }
 
     static PushProgress readProgress(ByteReader in) {
-        return new PushProgress(
+        PushProgress read = new PushProgress(
                 new PushProgress.Origin(in.int64(), in.int64(), in.int64()),
                 new PushProgress.Compaction(in.int64(), in.int64(), in.int64()),
                 in.int64(),
@@ -75,6 +88,32 @@ final class PushCodec {
                 in.int32(),
                 in.int32(),
                 in.list(() -> new Notice(in.string(), in.strings())).stream()
+                        .findFirst()
+                        .orElse(null));
+        return read.generation() >= 0
+                ? read
+                : read.ownedBy(~read.generation(), read.owner()).with(readFillers(in));
+    }
+
+    private static void write(ByteWriter out, Fillers fillers) {
+        out.int8(fillers.pending() ? 1 : 0).int64(fillers.sweptOffset());
+        out.list(Stream.ofNullable(fillers.proof()).toList(), proof -> {
+            out.int64(proof.records().from()).int64(proof.records().to()).int64(proof.digest());
+            out.int64(proof.probed().from()).int64(proof.probed().to()).int64(proof.sealedOffset());
+        });
+    }
+
+    private static Fillers readFillers(ByteReader in) {
+        return new Fillers(
+                in.int8() != 0,
+                in.int64(),
+                in
+                        .list(() -> new Fillers.Proof(
+                                new Fillers.Range(in.int64(), in.int64()),
+                                in.int64(),
+                                new Fillers.Range(in.int64(), in.int64()),
+                                in.int64()))
+                        .stream()
                         .findFirst()
                         .orElse(null));
     }

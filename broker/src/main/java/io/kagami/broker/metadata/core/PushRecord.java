@@ -119,11 +119,11 @@ public sealed interface PushRecord extends ClusterRecord {
 
         @Override
         public Refusal check(ClusterState state) {
-            // A leader can store a failure after the coordinator has decided.
+            // A leader can store a failure or fillers after the coordinator has decided.
             boolean current = changes.stream()
                     .allMatch(change -> pushAt(state, change.topicId(), change.expectedIndex())
                             .filter(push -> !change.stage().isReadOnly()
-                                    || push.failure().isEmpty())
+                                    || (push.failure().isEmpty() && !push.hasFillers()))
                             .isPresent());
             return current ? ClusterRules.checkTerm(state, mirror, term) : stale();
         }
@@ -205,7 +205,9 @@ public sealed interface PushRecord extends ClusterRecord {
                         && topic.push().stage() != Push.Stage.HANDED_OVER;
                 boolean byOwner = report.progress().generation() == stored.generation()
                         && report.electedEpoch() == stored.owner();
-                if (stored.failure() == null && (byLeader || byOwner)) {
+                boolean fillsTooLate = topic.push().stage().isReadOnly()
+                        && !report.progress().fillers().isSettled();
+                if (stored.failure() == null && (byLeader || byOwner) && !fillsTooLate) {
                     partitions.set(number, report.progress());
                 }
             }

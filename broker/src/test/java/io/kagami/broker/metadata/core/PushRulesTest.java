@@ -7,6 +7,7 @@ import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
 import io.kagami.mirror.ports.LocalPushes.StageChange;
+import io.kagami.mirror.push.core.Fillers;
 import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.Push.Stage;
 import io.kagami.mirror.push.core.PushProgress;
@@ -43,7 +44,7 @@ class PushRulesTest {
                 PushProgress.NO_OWNER,
                 null);
         Push.Target target =
-                new Push.Target(TARGET_ID, 8, 9, 10, new TargetConfigs(Map.of("a", "1", "b", "2"), Set.of("b")));
+                new Push.Target(TARGET_ID, 8, 9, 10, new TargetConfigs(Map.of("a", "1", "b", "2"), Set.of("b")), 12);
         cluster.apply(new MirrorRecord.MirrorCreated("m", Map.of()));
         assertThat(cluster.apply(new PushRecord.Started(
                         ID, TERM, new Push("m", 0, 0, Stage.PREPARING, false, target, List.of(start)))))
@@ -101,6 +102,27 @@ class PushRulesTest {
                                 .failed(StatusCode.PUSH_FOREIGN_WRITE.of(2).with("producerId", 1))))
                 .isTrue();
         assertThat(cluster.apply(to(Stage.HANDED_OVER, TERM))).isPresent();
+    }
+
+    @Test
+    void fillersAndAHandoverExcludeEachOther() {
+        int epoch = cluster.partition().electedEpoch();
+        Fillers filled =
+                new Fillers(true, 13, new Fillers.Proof(new Fillers.Range(14, 15), -16, new Fillers.Range(17, 18), 19));
+        cluster.apply(to(Stage.CLOSED, TERM));
+        assertThat(stores(epoch, progress().ownedBy(1, epoch).with(filled))).isFalse();
+
+        cluster.apply(to(Stage.SWEEPING, TERM));
+        assertThat(stores(epoch, progress().ownedBy(1, epoch).with(filled))).isTrue();
+        assertThat(ClusterSnapshot.decode(ClusterSnapshot.encode(cluster.state()))
+                        .topics()
+                        .get("t")
+                        .push())
+                .isEqualTo(topic().push());
+        assertThat(cluster.apply(to(Stage.CLOSED, TERM))).isPresent();
+
+        assertThat(stores(epoch, progress().with(filled.swept()))).isTrue();
+        assertThat(cluster.apply(to(Stage.CLOSED, TERM))).isEmpty();
     }
 
     @Test

@@ -274,7 +274,8 @@ class OffsetGapTest {
                         .isEqualTo(2);
             }
             assertThat(codes(ok(world.operator.stopWithGap("t1", HUGE, Permit.DRY_RUN))))
-                    .contains(StatusCode.OFFSET_GAP_BLOCKS_PUSH);
+                    .contains(StatusCode.OFFSET_GAP_FORECAST)
+                    .doesNotContain(StatusCode.OFFSET_GAP_BLOCKS_PUSH);
             world.assertEqual();
 
             ok(world.operator.stop("t1"));

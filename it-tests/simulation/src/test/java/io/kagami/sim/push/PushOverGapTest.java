@@ -7,7 +7,6 @@ import static io.kagami.sim.mirror.TargetWorld.refusal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
-import io.kagami.protocol.status.PushCost;
 import io.kagami.protocol.status.StatusCode;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,10 +41,11 @@ class PushOverGapTest {
     }
 
     @Test
-    void aGapAboveTheLimitIsRefused() {
+    void aHugeGapIsForecast() {
         PushWorld.simulate(world -> {
-            failOver(world, PushCost.HOLES_MAX + 1, 0);
-            assertThat(refusal(world.operator.push(TOPIC))).contains(StatusCode.PUSH_TOO_SPARSE);
+            failOver(world, 20_000_000, 0);
+
+            assertThat(codes(ok(world.operator.push(TOPIC, Permit.DRY_RUN)))).contains(StatusCode.PUSH_HOLES);
         });
     }
 }

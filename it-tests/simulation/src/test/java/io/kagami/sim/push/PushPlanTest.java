@@ -152,24 +152,24 @@ class PushPlanTest {
     }
 
     @Test
-    void aStartOffsetAboveTheLimitIsRefused() {
+    void aHighStartOffsetIsForecast() {
         simulate(world -> {
             drainAndDelete(world, log -> {
                 log.end = 2_000_000_000L;
                 log.trim(log.end);
             });
-            assertRefused(world, StatusCode.PUSH_START_TOO_HIGH);
+            assertThat(codes(ok(world.operator.push(TOPIC, Permit.DRY_RUN)))).contains(StatusCode.PUSH_ADVANCES);
         });
     }
 
     @Test
-    void tooManyHolesAreRefused() {
+    void manyHolesAreForecast() {
         simulate(world -> {
             drainAndDelete(world, log -> {
                 world.source.produce(log);
                 log.appendCompacted(20_000_000, 0, 0);
             });
-            assertRefused(world, StatusCode.PUSH_TOO_SPARSE);
+            assertThat(codes(ok(world.operator.push(TOPIC, Permit.DRY_RUN)))).contains(StatusCode.PUSH_HOLES);
         });
     }
 

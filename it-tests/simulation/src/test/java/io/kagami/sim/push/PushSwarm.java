@@ -47,6 +47,9 @@ public final class PushSwarm {
     /** What Kagami had synced for it before a recreate, or -1. The handover may commit that, if it skips no record. */
     private long syncedOffset = -1;
 
+    /** Whether the failover leaves an offset gap that becomes fillers. */
+    private boolean fills;
+
     private PushSwarm(World simulated, Mix mix, Consumer<Outcome> outcomes) {
         this.world = new PushWorld(simulated, mix.nodes());
         this.mix = mix;
@@ -68,6 +71,23 @@ public final class PushSwarm {
     static long run(long seed, Consumer<Outcome> outcomes) {
         return World.run(
                 seed, simulated -> run(simulated, Mix.draw(simulated.scheduler().newRandom()), () -> {}, outcomes));
+    }
+
+    /** As {@link #run}, for a compacted topic with fillers. Returns the hash of the run. */
+    static long runWithFillers(long seed, Consumer<FillerOutcome> outcomes) {
+        return World.run(seed, simulated -> {
+            RandomGenerator random = simulated.scheduler().newRandom();
+            Mix mix = Stream.generate(() -> Mix.draw(random))
+                    .filter(drawn -> drawn.origin() == Mix.Origin.DISASTER
+                            && drawn.configs().containsKey("cleanup.policy"))
+                    .findFirst()
+                    .orElseThrow();
+            simulated.describe(mix.toString());
+            PushSwarm swarm = new PushSwarm(simulated, mix, outcome -> {});
+            swarm.fills = true;
+            TargetFillers.watch(swarm.world, outcomes);
+            swarm.run(() -> {});
+        });
     }
 
     /** @param beforeStep may wait before the push and before a handover */
@@ -100,8 +120,12 @@ public final class PushSwarm {
             for (int left = random.nextInt(1, 4); left > 0; left--) {
                 faults.arm(Mix.pick(random, mix.events()));
             }
+            if (fills && random.nextBoolean()) {
+                // The requests that set the configs of a sweep start faults too.
+                faults.aimAtHandover();
+            }
             write(8).join();
-            world.mirror.run(500);
+            world.mirror.run(fills ? random.nextInt(15_000) : 500);
             faults.end();
             awaitPushedOrRepair();
         }
@@ -126,6 +150,12 @@ public final class PushSwarm {
             world.mirrorTopic();
             world.drain();
             outcomes.accept(Outcome.DRAINED_TARGET);
+        } else if (fills) {
+            world.mirrorTopic();
+            world.source.stopAll();
+            world.source.produce(world.log(0), random.nextInt(1, 4));
+            ok(world.operator.stopWithGap(TOPIC, (long) TargetFillers.GAP));
+            world.source.startAll();
         } else {
             world.mirrorTopic();
             world.failOver(() -> world.source.produce(world.log(0), random.nextInt(1, 4)));
@@ -168,9 +198,13 @@ public final class PushSwarm {
         }
     }
 
+    private List<Notice> awaitPushed() {
+        return fills ? TargetFillers.awaitSwept(world) : world.awaitPushed();
+    }
+
     /** A failed partition blocks the handover until the operator follows its remedy. */
     private void awaitPushedOrRepair() {
-        if (world.awaitPushed().isEmpty()) {
+        if (awaitPushed().isEmpty()) {
             return;
         }
         outcomes.accept(Outcome.FAILED_PARTITION);
@@ -183,10 +217,10 @@ public final class PushSwarm {
                 Invariant.IDENTICAL_PUSH,
                 () -> "A failed partition is handed over");
         world.operator.recover(TOPIC);
-        if (!world.awaitPushed().isEmpty()) {
+        if (!awaitPushed().isEmpty()) {
             recreate();
         }
-        List<Notice> failures = world.awaitPushed();
+        List<Notice> failures = awaitPushed();
         Violation.require(failures.isEmpty(), Invariant.NO_NEEDLESS_FAILURE, () -> "The repair leaves " + failures);
     }
 

@@ -48,6 +48,22 @@ public final class Cleaner extends MemoryRecords.RecordFilter {
         }
     }
 
+    /** Removes the replaced records, and those without a key, from the batches below the offset.  */
+    static void compactSealed(SourceLog log, long end) {
+        List<SourceLog.Batch> sealed = log.history.headMap(end).values().stream()
+                .filter(batch -> !batch.decode().isControlBatch())
+                .toList();
+        Cleaner cleaner = new Cleaner();
+        ReadCommitted.visible(log.history.headMap(end).values().stream()
+                        .map(SourceLog.Batch::decode)
+                        .toList())
+                .stream()
+                .filter(Record::hasKey)
+                .forEach(record -> cleaner.newest.put(record.key(), record.offset()));
+        sealed.forEach(batch -> cleaner.lastBatches.put(batch.decode().producerId(), batch.base()));
+        sealed.forEach(batch -> log.replace(batch, cleaner.filter(batch)));
+    }
+
     /** The log start offset after retention by time, or 0. A negative retention is unlimited. */
     public static long startByTime(SourceLog log, long nowMs, long retentionMs) {
         return log.history.values().stream()

@@ -224,6 +224,13 @@ final class Fetches {
             return data.setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
         }
         SourceLog log = topic.partitions.get(key.partition()).at(node);
+        SourceLog replica = source.target != null && waitMs == 0 && asked.currentLeaderEpoch() < 0
+                ? source.target.cleaners.replica(log, node)
+                : null;
+        if (replica != null) {
+            return data.setHighWatermark(replica.shown())
+                    .setRecords(batches(replica, asked.fetchOffset(), asked.partitionMaxBytes(), true));
+        }
         Errors error = source.refusal(SourceApis.leaderError(log, node, asked.currentLeaderEpoch()));
         if (error != Errors.NONE) {
             if (fetchVersion >= 12 && env.chance(0.5)) {

@@ -348,6 +348,15 @@ public final class SourceLog {
         }
     }
 
+    /** As {@link #rewrite}, but also if compressing the rest again has made it larger. */
+    void replace(Batch batch, MemoryRecords kept) {
+        if (kept.sizeInBytes() < batch.bytes.length) {
+            rewrite(batch, kept);
+        } else {
+            put(new Batch(batch.base, batch.next, batch.epoch, bytes(kept), batch.before, batch.origin));
+        }
+    }
+
     /** Drops the batches from this offset on, as a replica that never had them. */
     public void truncate(long offset) {
         while (!history.isEmpty() && history.lastKey() >= offset) {

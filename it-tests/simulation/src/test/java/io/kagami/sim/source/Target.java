@@ -20,7 +20,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** Makes a source accept pushes and forwarded writes, by Kafka's rules. It has no cleaner and no retention of its own. */
+/** Makes a source accept pushes and forwarded writes, by Kafka's rules. It has no retention of its own. */
 public final class Target {
     public static final long PRODUCER_EXPIRATION_MS = 86_400_000;
     private static final int LATE_MS_MAX = 4_000;
@@ -58,6 +58,8 @@ public final class Target {
     /** The elections that have dropped unacknowledged appends. */
     public int droppedAppends;
 
+    public final TargetCleaners cleaners;
+
     private final Source source;
     private final Map<SourceLog, TargetLog> logs = new HashMap<>();
     private final Set<List<?>> denied = new HashSet<>();
@@ -70,6 +72,7 @@ public final class Target {
     /** Only connections that are opened later see the added APIs. */
     public Target(Source source) {
         this.source = source;
+        this.cleaners = new TargetCleaners(source);
         source.target = this;
         source.defaults.putAll(DEFAULTS);
         source.versionsMax.putAll(Map.ofEntries(

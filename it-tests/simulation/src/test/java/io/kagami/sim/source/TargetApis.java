@@ -141,9 +141,13 @@ record TargetApis(Source source, Target target, int self) {
             } else if (result.resourceType() == ConfigResource.Type.GROUP.id()) {
                 continue;
             } else if (target.allows(ResourceType.CLUSTER, AclOperation.DESCRIBE_CONFIGS)) {
-                result.setConfigs(List.of(new DescribeConfigsResponseData.DescribeConfigsResourceResult()
-                        .setName("producer.id.expiration.ms")
-                        .setValue(Long.toString(Target.PRODUCER_EXPIRATION_MS))));
+                Map<String, String> values = new TreeMap<>(target.cleaners.brokerConfigs());
+                values.put("producer.id.expiration.ms", Long.toString(Target.PRODUCER_EXPIRATION_MS));
+                result.setConfigs(values.entrySet().stream()
+                        .map(each -> new DescribeConfigsResponseData.DescribeConfigsResourceResult()
+                                .setName(each.getKey())
+                                .setValue(each.getValue()))
+                        .toList());
             } else {
                 result.setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
             }

@@ -173,6 +173,7 @@ final class TargetWrites {
         };
         pending++;
         if (error == Errors.NONE) {
+            target.cleaners.beforeAppend(partition.topic(), log, records.sizeInBytes());
             target.log(log).append(records, done);
         } else {
             done.accept(Appended.failed(error));

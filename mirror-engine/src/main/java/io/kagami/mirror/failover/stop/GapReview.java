@@ -32,10 +32,7 @@ record GapReview(Notice refusal, Map<String, List<Planned>> topics, List<Notice>
         LongSummaryStatistics skipped =
                 topics.get(topic).stream().mapToLong(Planned::skipped).summaryStatistics();
         PushCost cost = new PushCost(skipped.getSum(), 0, 0, skipped.getSum(), skipped.getCount(), 0);
-        Notice forecast = StatusCode.OFFSET_GAP_FORECAST.of(
-                skipped.getSum(), skipped.getMax(), cost.holeSeconds(), cost.holeMegabytes());
-        return skipped.getMax() > PushCost.HOLES_MAX
-                ? List.of(forecast, StatusCode.OFFSET_GAP_BLOCKS_PUSH.of(PushCost.HOLES_MAX))
-                : List.of(forecast);
+        return List.of(StatusCode.OFFSET_GAP_FORECAST.of(
+                skipped.getSum(), skipped.getMax(), cost.holeSeconds(), cost.holeMegabytes()));
     }
 }

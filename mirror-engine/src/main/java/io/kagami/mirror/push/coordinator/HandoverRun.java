@@ -159,9 +159,11 @@ final class HandoverRun implements Steps<HandoverState> {
         return peers.statuses(stage == Stage.CLOSED || !stage.isReadOnly() ? topics : List.of(), true)
                 .thenApply(statuses -> {
                     Notice reason = topics.stream()
-                            .filter(topic -> topic.push().stage() == Stage.PREPARING)
+                            .filter(topic -> topic.push().stage() == Stage.PREPARING
+                                    || (topic.push().hasFillers() && stages.hasProblem(topic.name())))
                             .findAny()
-                            .map(topic -> stages.pending(topic.name(), Stage.PREPARING))
+                            .map(topic ->
+                                    stages.pending(topic.name(), topic.push().stage()))
                             .orElseGet(() -> lag(statuses));
                     HandoverState next = state.afterObservation(topics, statuses, reason, nowMs());
                     if (stage == Stage.CLOSED && next.step() == Step.COMMIT) {

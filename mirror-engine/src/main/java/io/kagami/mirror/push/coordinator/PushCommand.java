@@ -31,6 +31,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Runs one operation that starts or ends pushes. Its topics are names, which the receiving broker has authorized. Used on the mirror's loop only. */
@@ -169,7 +170,19 @@ final class PushCommand implements Runnable {
                                 : awaitConfigs(result))
                 .thenCompose(result -> ends() && !forced() && result.errorCode() == 0 && running
                         ? withForeignConfigs(result, new PushedTopic(name, local.topicId(), push.orElseThrow()))
-                        : completedFuture(result));
+                        : completedFuture(result))
+                .thenApply(result -> ends() && result.errorCode() == 0 ? withFillers(result) : result);
+    }
+
+    private TopicResult withFillers(TopicResult result) {
+        List<Integer> filled = mirror.pushes()
+                .find(result.topic())
+                .map(topic -> topic.push().filledPartitions())
+                .orElse(List.of());
+        return PushResults.ok(
+                result.topic(),
+                Stream.concat(result.causes().stream(), PushResults.naming(StatusCode.PUSH_FILLERS_LEFT, filled))
+                        .toList());
     }
 
     private boolean forced() {

@@ -29,10 +29,12 @@ import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.HeldRecords;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.client.admin.MetadataCalls;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushCost;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -54,6 +56,8 @@ import org.apache.kafka.common.protocol.Errors;
 final class PushPlan {
     /** How long the target's end offsets must stand still. */
     private static final long QUIET_MS = 2_000;
+
+    private static final int ROUND_TRIPS = 5;
 
     private static final List<AclOperation> ALWAYS_NEEDED =
             List.of(AclOperation.READ, AclOperation.WRITE, AclOperation.DESCRIBE_CONFIGS, AclOperation.ALTER_CONFIGS);
@@ -87,6 +91,10 @@ final class PushPlan {
     private boolean continues;
     private boolean recreates;
     private Recreation saved;
+    private long roundTripMs;
+
+    /** Why the push cannot write fillers, or null. */
+    private String noFillers;
 
     private PushPlan(PushPeers peers, LocalTopic local, Topic target, Options options) {
         this.peers = peers;
@@ -139,6 +147,7 @@ final class PushPlan {
             refusals.add(StatusCode.PUSH_MORE_PARTITIONS.of(target.partitions(), local.partitions()));
         } else if (target.allows(AclOperation.READ) && target.allows(AclOperation.DESCRIBE_CONFIGS)) {
             return (target.exists() ? inspectExisting() : inspectNew())
+                    .thenCompose(inspected -> measureRoundTrip())
                     .thenRun(this::addCosts)
                     .thenCompose(costed -> inspectGroups())
                     .exceptionally(failure -> {
@@ -323,10 +332,18 @@ final class PushPlan {
                 log,
                 template.configs().isCompacted(),
                 target.allows(AclOperation.DELETE),
-                undo ? UndoTarget.retention(template.configs(), peers.localConfigs(local.name())) : Map.of());
+                undo ? UndoTarget.retention(template.configs(), peers.localConfigs(local.name())) : Map.of(),
+                noFillers == null);
     }
 
     private CompletableFuture<Void> survey() {
+        return new TargetCleaner(peers).obstacle(target, template.configs()).thenCompose(obstacle -> {
+            noFillers = obstacle.orElse(null);
+            return surveyPartitions();
+        });
+    }
+
+    private CompletableFuture<Void> surveyPartitions() {
         return peers.flow()
                 .each(peers.mirror().partitionsOf(local), PushPeers.PARTITIONS_AT_ONCE, id -> {
                     TargetLog log =
@@ -366,7 +383,12 @@ final class PushPlan {
      * is worthwhile if records are held, or if the operator has asked for a recreate.
      */
     private CompletableFuture<List<Notice>> obstaclesWithHistory() {
-        List<Notice> obstacles = obstacles();
+        List<Notice> obstacles = new ArrayList<>(obstacles());
+        List<Integer> filled =
+                partitionsWhere(survey -> survey.start().fillers().pending());
+        if (noFillers != null && !filled.isEmpty()) {
+            obstacles.add(StatusCode.PUSH_FILLERS_UNSWEPT.of(Texts.named(filled, String::valueOf), noFillers));
+        }
         boolean suspect = mayRecreate
                 || HeldRecords.marked(peers.localConfigs(local.name())).any();
         if (!obstacles.isEmpty()
@@ -452,6 +474,30 @@ final class PushPlan {
         }
     }
 
+    /** The least of a few, because the plans of other topics share the connection. */
+    private CompletableFuture<?> measureRoundTrip() {
+        if (surveys == null || surveys.stream().allMatch(survey -> survey.cost().transactionRate() == 0)) {
+            return completedFuture(null);
+        }
+        return peers.flow()
+                .each(IntStream.range(0, ROUND_TRIPS).boxed().toList(), 1, attempt -> {
+                    long sentAtMs = peers.flow().loop().elapsedMs();
+                    return peers.client()
+                            .sendToAny(MetadataCalls.clusterId())
+                            .thenApply(id -> peers.flow().loop().elapsedMs() - sentAtMs);
+                })
+                .thenAccept(times -> roundTripMs = Collections.min(times));
+    }
+
+    /** 0 if the push writes no fillers. Those of an earlier push are padded for its size. */
+    int sealBytes() {
+        return noFillers != null
+                ? 0
+                : earlier.filter(Push::hasFillers)
+                        .map(push -> push.target().sealBytes())
+                        .orElse(TargetConfigs.sealBytes(peers.localConfigs(local.name())));
+    }
+
     private void addCosts() {
         if (template.configs().hasOldFormat()) {
             refusals.add(StatusCode.PUSH_UNSUPPORTED.of("raise the topic's message.format.version"));
@@ -459,11 +505,7 @@ final class PushPlan {
         if (!refusals.isEmpty()) {
             return;
         }
-        IntStream.range(0, surveys.size())
-                .mapToObj(number -> surveys.get(number).cost().refusal(number))
-                .flatMap(Optional::stream)
-                .findFirst()
-                .ifPresent(refusals::add);
+
         template.configs().sizeLimit(peers.localConfigs(local.name())).ifPresent(limit -> IntStream.range(
                         0, surveys.size())
                 .mapToObj(number -> surveys.get(number).cost().excess(number, limit))
@@ -472,6 +514,13 @@ final class PushPlan {
                 .ifPresent((acceptsConfigs ? notices : refusals)::add));
         PushCost cost = surveys.stream().map(Survey::cost).reduce(PushCost.NONE, PushCost::plus);
         notices.addAll(cost.notices(local.partitions()));
+        if (noFillers != null
+                && peers.mirror().compacted(local.name())
+                && surveys.stream()
+                        .anyMatch(survey -> survey.cost().withFillers().fillers() > 0)) {
+            notices.add(StatusCode.PUSH_NO_FILLERS.of(noFillers));
+        }
+        cost.overload(roundTripMs).ifPresent(notices::add);
         if (cost.leading() > 0) {
             needed.add(AclOperation.DELETE);
         }

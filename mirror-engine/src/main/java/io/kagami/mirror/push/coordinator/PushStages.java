@@ -47,6 +47,7 @@ final class PushStages {
     private final PushPeers peers;
     private final Supplier<List<String>> changedTopics;
     private final Flow.Gate steps;
+    private final Sweeps sweeps;
     private final Map<String, Operation> claims = new HashMap<>();
     private final Set<String> busy = new HashSet<>();
     private final Map<String, String> problems = new TreeMap<>();
@@ -58,6 +59,7 @@ final class PushStages {
         this.peers = peers;
         this.changedTopics = peers.mirror().pushes().changedTopics();
         this.steps = new Flow.Gate(peers.flow(), PushPeers.TOPICS_AT_ONCE);
+        this.sweeps = new Sweeps(peers, this::apply);
     }
 
     /**
@@ -109,8 +111,9 @@ final class PushStages {
     private void advance(String name) {
         Push.Stage stage =
                 peers.mirror().pushed(name).map(topic -> topic.push().stage()).orElse(Push.Stage.OFF);
-        if (stage == Push.Stage.OFF || stage == Push.Stage.PUSHING || isKept(name)) {
+        if (stage == Push.Stage.OFF || (stage == Push.Stage.PUSHING && !hasFillers(name)) || isKept(name)) {
             problems.remove(name);
+            sweeps.forget(name);
         } else if (!isInHandover(name, stage) && busy.add(name)) {
             steps.run(() -> peers.mirror()
                             .pushed(name)
@@ -127,6 +130,13 @@ final class PushStages {
                         advance(name);
                     });
         }
+    }
+
+    private boolean hasFillers(String name) {
+        return peers.mirror()
+                .pushed(name)
+                .filter(topic -> topic.push().hasFillers())
+                .isPresent();
     }
 
     private boolean isInHandover(String name, Push.Stage stage) {
@@ -149,7 +159,9 @@ final class PushStages {
                 peers.awaitRelease(topic.name())
                         .thenCompose(released -> restoreConfigs(topic))
                         .thenCompose(restored -> peers.change(List.of(topic.to(Push.Stage.OFF))));
-            case PUSHING, OFF -> completedFuture(null);
+            case PUSHING, MEASURING, SEALING, SWEEPING ->
+                sweeps.step(topic).thenRun(() -> problems.remove(topic.name()));
+            case OFF -> completedFuture(null);
         };
     }
 
@@ -285,11 +297,17 @@ final class PushStages {
 
     /** Why the topic has not left the stage. */
     Notice pending(String topic, Push.Stage stage) {
+        if (stage == Push.Stage.PUSHING
+                || stage.isSweep()
+                || (sweeps.isOverdue(topic) && !problems.containsKey(topic))) {
+            return StatusCode.PUSH_SWEEP_STALLED.of(
+                    problems.getOrDefault(topic, "its cleaner has not finished in time, and the sweep is repeated"));
+        }
         return (stage.isReadOnly() ? StatusCode.HANDOVER_PENDING : StatusCode.PUSH_PENDING)
                 .of(problems.getOrDefault(topic, "a request is in progress"));
     }
 
     boolean hasProblem(String topic) {
-        return problems.containsKey(topic);
+        return problems.containsKey(topic) || sweeps.isOverdue(topic);
     }
 }

@@ -353,7 +353,8 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
                             producerId.join(),
                             expiryMs.join(),
                             configs.batchBytes(own),
-                            configs.original());
+                            configs.original(),
+                            plan.sealBytes());
                     Push push = new Push(
                             peers.mirror().name(),
                             0,

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.mirror.source.TargetClient;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.admin.ConfigCalls;
 import io.kagami.protocol.client.admin.ConfigEntry;
 import io.kagami.protocol.client.admin.LogCalls;
@@ -14,6 +15,7 @@ import io.kagami.protocol.client.admin.TopicCalls;
 import io.kagami.protocol.client.admin.TopicCalls.NewTopic;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.StatusCode;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +44,8 @@ public record TargetTopics(TargetClient client) {
     private static final String OLD_PRODUCER_EXPIRY = "transactional.id.expiration.ms";
 
     private static final long DEFAULT_PRODUCER_EXPIRY_MS = 86_400_000;
+    private static final Set<Errors> REFUSALS = EnumSet.of(
+            Errors.INVALID_CONFIG, Errors.INVALID_REQUEST, Errors.POLICY_VIOLATION, Errors.TOPIC_AUTHORIZATION_FAILED);
 
     /**
      * @param partitions 0 if the topic does not exist, or the principal may not describe it
@@ -129,15 +133,28 @@ public record TargetTopics(TargetClient client) {
 
     /** Kafka's default, if the principal may not describe the broker's configs. */
     public CompletableFuture<Long> producerExpiryMs(int broker) {
-        return describeConfigs(
-                        broker,
-                        ConfigCalls.BROKER,
-                        Integer.toString(broker),
-                        List.of(PRODUCER_EXPIRY, OLD_PRODUCER_EXPIRY))
-                .thenApply(result -> {
-                    Map<String, String> values = result.ok() ? ConfigEntry.values(result.value()) : Map.of();
+        return brokerConfigs(broker, List.of(PRODUCER_EXPIRY, OLD_PRODUCER_EXPIRY))
+                .thenApply(values -> {
                     String value = values.getOrDefault(PRODUCER_EXPIRY, values.get(OLD_PRODUCER_EXPIRY));
                     return value == null ? DEFAULT_PRODUCER_EXPIRY_MS : Long.parseLong(value);
+                });
+    }
+
+    /** Empty if the principal may not describe them. */
+    CompletableFuture<Map<String, String>> brokerConfigs(int broker, List<String> keys) {
+        return describeConfigs(broker, ConfigCalls.BROKER, Integer.toString(broker), keys)
+                .thenApply(result -> result.ok() ? ConfigEntry.values(result.value()) : Map.of());
+    }
+
+    /** Validates overrides, and completes with the reason if the target would never accept them. */
+    CompletableFuture<Optional<String>> refusalOf(String topic, Map<String, String> overrides) {
+        return client.sendToAny(ConfigCalls.alter(ConfigCalls.TOPIC, topic, overrides, List.of(), true))
+                .thenApply(result -> {
+                    if (REFUSALS.contains(result.error())) {
+                        return Optional.of(Printable.text(result.reason()));
+                    }
+                    TargetClient.value(ApiKeys.INCREMENTAL_ALTER_CONFIGS, result);
+                    return Optional.empty();
                 });
     }
 

@@ -103,11 +103,12 @@ public final class UndoTarget {
                 .thenCompose(accepted -> state.topic().exists()
                         ? peers.topics().alter(local.name(), changes(local, state), true)
                         : completedFuture(null))
-                .thenCompose(valid -> peers.flow()
+                .thenCompose(valid -> new TargetCleaner(peers)
+                        .obstacle(state.topic(), state.topic().exists() ? configs : configs.forNewTopic(own)))
+                .thenCompose(noFillers -> peers.flow()
                         .each(peers.mirror().partitionsOf(local), PushPeers.PARTITIONS_AT_ONCE, id -> peers.atLeader(
-                                        id, leader -> leader.estimate(id, retention(configs, own)))
+                                        id, leader -> leader.estimate(id, retention(configs, own), noFillers.isEmpty()))
                                 .thenApply(cost -> {
-                                    refuse(cost.refusal(id.partition()));
                                     configs.sizeLimit(own)
                                             .ifPresent(limit -> refuse(cost.excess(id.partition(), limit)));
                                     return cost;

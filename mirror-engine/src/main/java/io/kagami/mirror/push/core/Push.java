@@ -33,6 +33,12 @@ public record Push(
     public enum Stage {
         /** The coordinator sets the target's configs. */
         PREPARING,
+        /** A sweep begins: the leaders stop writing, and store a digest of the target's records. */
+        MEASURING,
+        /** The target's segments are small, and each partition with fillers writes one offset, which rolls its segment. */
+        SEALING,
+        /** The target's cleaner runs. The leaders wait until no replica has a filler, and check the digest. */
+        SWEEPING,
         PUSHING,
         /** A handover has made the topic read-only. */
         CLOSED,
@@ -45,6 +51,10 @@ public record Push(
         /** Kept so that a later push recognizes its own records. */
         OFF;
 
+        public boolean isSweep() {
+            return this == MEASURING || this == SEALING || this == SWEEPING;
+        }
+
         public boolean isReadOnly() {
             return this == CLOSED || this == RESTORING || this == HANDED_OVER;
         }
@@ -55,8 +65,19 @@ public record Push(
      *
      * @param batchBytes the size up to which batches are merged
      * @param configs as they were before the push
+     * @param sealBytes the segment size with which a sweep rolls the target's segments; 0 if the push writes no fillers
      */
-    public record Target(Uuid topicId, long producerId, long producerExpiryMs, int batchBytes, TargetConfigs configs) {}
+    public record Target(
+            Uuid topicId,
+            long producerId,
+            long producerExpiryMs,
+            int batchBytes,
+            TargetConfigs configs,
+            int sealBytes) {
+        public Target(Uuid topicId, long producerId, long producerExpiryMs, int batchBytes, TargetConfigs configs) {
+            this(topicId, producerId, producerExpiryMs, batchBytes, configs, 0);
+        }
+    }
 
     public Push {
         partitions = List.copyOf(partitions);
@@ -80,7 +101,7 @@ public record Push(
     }
 
     public TargetConfigs.Baseline configBaseline() {
-        return new TargetConfigs.Baseline(target.configs(), memory.carriedOver());
+        return new TargetConfigs.Baseline(target.configs(), memory.carriedOver(), target.sealBytes());
     }
 
     public boolean isActive() {
@@ -89,7 +110,21 @@ public record Push(
 
     /** Whether the partition leaders may write to the target. */
     public boolean writes() {
-        return !paused && (stage == Stage.PUSHING || stage == Stage.CLOSED);
+        return !paused && (stage == Stage.PUSHING || stage == Stage.CLOSED || stage.isSweep());
+    }
+
+    /** Whether a sweep must come before a handover. */
+    public boolean hasFillers() {
+        return target.sealBytes() > 0
+                && partitions.stream().anyMatch(each -> !each.fillers().isSettled());
+    }
+
+    /** The numbers of the partitions that may have fillers on the target. */
+    public List<Integer> filledPartitions() {
+        return IntStream.range(0, partitions.size())
+                .filter(number -> partitions.get(number).fillers().pending())
+                .boxed()
+                .toList();
     }
 
     /** The failure of the first partition that has one. */
@@ -131,7 +166,7 @@ public record Push(
     public PushState state() {
         return switch (stage) {
             case PREPARING -> paused ? PushState.PAUSED : PushState.PREPARING;
-            case PUSHING -> paused ? PushState.PAUSED : PushState.PUSHING;
+            case PUSHING, MEASURING, SEALING, SWEEPING -> paused ? PushState.PAUSED : PushState.PUSHING;
             case CLOSED, RESTORING, HANDED_OVER -> PushState.HANDING_OVER;
             case ENDING, OFF -> PushState.ENDING;
         };

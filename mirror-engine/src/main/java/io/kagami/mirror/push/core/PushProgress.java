@@ -1,6 +1,7 @@
 package io.kagami.mirror.push.core;
 
 import io.kagami.protocol.status.Notice;
+import java.util.Objects;
 
 /**
  * What the leaders of a pushed partition have stored. All offsets are exclusive.
@@ -18,7 +19,8 @@ public record PushProgress(
         long confirmedOffset,
         int generation,
         int owner,
-        Notice failure) {
+        Notice failure,
+        Fillers fillers) {
     public static final int NO_OWNER = -1;
 
     /** Of a partition that is empty on the target. */
@@ -46,17 +48,39 @@ public record PushProgress(
      */
     public record Compaction(long leastOffset, long mostOffset, long lastOffset) {}
 
+    /** A node of an earlier format sends no fillers. */
+    public PushProgress {
+        fillers = Objects.requireNonNullElse(fillers, Fillers.NONE);
+    }
+
+    public PushProgress(
+            Origin origin,
+            Compaction compaction,
+            long verifiedOffset,
+            long confirmedOffset,
+            int generation,
+            int owner,
+            Notice failure) {
+        this(origin, compaction, verifiedOffset, confirmedOffset, generation, owner, failure, Fillers.NONE);
+    }
+
+    public PushProgress with(Fillers changed) {
+        return new PushProgress(
+                origin, compaction, verifiedOffset, confirmedOffset, generation, owner, failure, changed);
+    }
+
     public PushProgress at(long verified, long confirmed) {
-        return new PushProgress(origin, compaction, verified, confirmed, generation, owner, failure);
+        return new PushProgress(origin, compaction, verified, confirmed, generation, owner, failure, fillers);
     }
 
     public PushProgress ownedBy(int newGeneration, int newOwner) {
-        return new PushProgress(origin, compaction, verifiedOffset, confirmedOffset, newGeneration, newOwner, failure);
+        return new PushProgress(
+                origin, compaction, verifiedOffset, confirmedOffset, newGeneration, newOwner, failure, fillers);
     }
 
     /** @param cause null clears the failure */
     public PushProgress failed(Notice cause) {
-        return new PushProgress(origin, compaction, verifiedOffset, confirmedOffset, generation, owner, cause);
+        return new PushProgress(origin, compaction, verifiedOffset, confirmedOffset, generation, owner, cause, fillers);
     }
 
     public PushProgress pushedFrom(long compactedOffset) {
@@ -64,12 +88,13 @@ public record PushProgress(
                 Math.min(compaction.leastOffset(), compactedOffset),
                 Math.max(compaction.mostOffset(), compactedOffset),
                 compactedOffset);
-        return new PushProgress(origin, range, verifiedOffset, confirmedOffset, generation, owner, failure);
+        return new PushProgress(origin, range, verifiedOffset, confirmedOffset, generation, owner, failure, fillers);
     }
 
     public PushProgress filledTo(long offset) {
         Origin raised = new Origin(origin.commonOffset(), origin.startOffset(), Math.max(origin.fillOffset(), offset));
-        return new PushProgress(raised, compaction, verifiedOffset, confirmedOffset, generation, owner, failure);
+        return new PushProgress(
+                raised, compaction, verifiedOffset, confirmedOffset, generation, owner, failure, fillers);
     }
 
     /** The target has lost the offsets from this one on. */
@@ -83,6 +108,7 @@ public record PushProgress(
                 Math.min(confirmedOffset, offset),
                 generation,
                 owner,
-                failure);
+                failure,
+                fillers);
     }
 }

@@ -39,6 +39,24 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
     /** Kafka's default request limit. The log may have batches from before {@code max.message.bytes} was lowered. */
     private static final long PUSH_BYTES_MIN = 100 << 20;
 
+    private static final String MIN_LAG = "min.compaction.lag.ms";
+    private static final String TOMBSTONE_MS = "delete.retention.ms";
+    private static final String DIRTY_RATIO = "min.cleanable.dirty.ratio";
+
+    /** The cleaner runs for any dirty byte, and DeleteRecords stays possible. */
+    private static final Map<String, String> SWEEP = Map.of(POLICY, "compact,delete", DIRTY_RATIO, "0.0");
+
+    /** 30 days. The cleaner writes each tombstone's deadline into its batch, so an unlimited retention would outlast the push. */
+    private static final long SWEEP_TOMBSTONE_MS = 2_592_000_000L;
+
+    /** Kafka 4 accepts no smaller segments. */
+    private static final long SEAL_BYTES_MIN = 1 << 20;
+
+    private static final long SEAL_BYTES_MAX = 16 << 20;
+
+    /** For a record that grows when it is compressed alone. */
+    private static final int SEAL_MARGIN_BYTES = 4096;
+
     /** With these, the target stores every record as it is sent, and keeps it for the comparison. */
     private static final Map<String, String> FIXED = Map.of(
             "message.timestamp.type",
@@ -62,8 +80,20 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
      * What tells the overrides of a push from those of somebody else.
      *
      * @param carriedOver see {@code TargetMemory}
+     * @param sealBytes see {@link Push.Target}
      */
-    public record Baseline(TargetConfigs original, List<String> carriedOver) {
+    public record Baseline(TargetConfigs original, List<String> carriedOver, int sealBytes) {
+        public Baseline(TargetConfigs original, List<String> carriedOver) {
+            this(original, carriedOver, 0);
+        }
+
+        private boolean isSetBySweep(String key, String value, DestinationConfigs local) {
+            return sealBytes > 0
+                    && (value.equals(SWEEP.get(key))
+                            || (key.equals(SEGMENT_BYTES) && value.equals(Integer.toString(sealBytes)))
+                            || (key.equals(TOMBSTONE_MS) && value.equals(Long.toString(sweepTombstoneMs(local)))));
+        }
+
         private boolean hasCarriedOver(String key, String value) {
             return carriedOver.contains(entry(key, value));
         }
@@ -95,7 +125,11 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
     /** The part that a push must remember. */
     public TargetConfigs original() {
         Map<String, String> kept = new TreeMap<>(values);
-        kept.keySet().removeIf(key -> !isChangedByPush(key) && !overridden.contains(key));
+        kept.keySet()
+                .removeIf(key -> !isChangedByPush(key)
+                        && !key.equals(TOMBSTONE_MS)
+                        && !key.equals(DIRTY_RATIO)
+                        && !overridden.contains(key));
         return new TargetConfigs(kept, overridden);
     }
 
@@ -133,6 +167,49 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
         return wanted;
     }
 
+    /** Whether a sweep would remove only what the topic's own compaction may remove at any time. */
+    public boolean toleratesSweep() {
+        return isCompacted() && "0".equals(values.get(MIN_LAG));
+    }
+
+    /** The same for this cluster's topic. */
+    public static boolean toleratesSweep(DestinationConfigs local) {
+        return local.value(POLICY).contains("compact") && Long.parseLong(canonical(local.value(MIN_LAG))) == 0;
+    }
+
+    /** The smallest segment size that still takes any record. */
+    public static int sealBytes(DestinationConfigs local) {
+        return (int) Math.max(SEAL_BYTES_MIN, Math.min(SEAL_BYTES_MAX, Long.parseLong(local.value(MESSAGE_BYTES))))
+                + SEAL_MARGIN_BYTES;
+    }
+
+    /** The changes after which the next write rolls a segment of at least this size. */
+    public Map<String, String> forSeal(int sealBytes) {
+        return missing(Map.of(SEGMENT_BYTES, Integer.toString(sealBytes)));
+    }
+
+    /** The changes that make the cleaner run. {@link #forPush} stops it again. */
+    public Map<String, String> forSweep(DestinationConfigs local) {
+        Map<String, String> wanted = new TreeMap<>(SWEEP);
+        if (Long.parseLong(values.getOrDefault(TOMBSTONE_MS, "0")) < sweepTombstoneMs(local)) {
+            wanted.put(TOMBSTONE_MS, Long.toString(sweepTombstoneMs(local)));
+        }
+        forPush(local).entrySet().stream()
+                .filter(each -> each.getKey().equals(SEGMENT_BYTES))
+                .forEach(each -> wanted.put(each.getKey(), each.getValue()));
+        return missing(wanted);
+    }
+
+    private Map<String, String> missing(Map<String, String> wanted) {
+        Map<String, String> changes = new TreeMap<>(wanted);
+        changes.entrySet().removeAll(values.entrySet());
+        return changes;
+    }
+
+    private static long sweepTombstoneMs(DestinationConfigs local) {
+        return Math.max(SWEEP_TOMBSTONE_MS, Long.parseLong(canonical(local.value(TOMBSTONE_MS))));
+    }
+
     /** A batch can grow when it is compressed again. A format 7 node sets exactly this limit. */
     private static long grownBytes(DestinationConfigs local) {
         return Math.min(Integer.MAX_VALUE, Math.max(MERGED_BYTES_MAX, 2 * Long.parseLong(local.value(MESSAGE_BYTES))));
@@ -144,7 +221,9 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
                 .filter(key -> !key.equals(SEGMENT_BYTES))
                 .allMatch(key -> key.equals(MESSAGE_BYTES)
                         ? Long.parseLong(values.get(key)) >= grownBytes(local)
-                        : key.equals(POLICY) && UNLIMITED.equals(values.get(COMPACTION_LAGS.get(0))));
+                        : key.equals(POLICY)
+                                && (UNLIMITED.equals(values.get(MIN_LAG))
+                                        || missing(SWEEP).isEmpty()));
     }
 
     /** The overrides that neither the target had before the push, nor the push or an interrupted handover has set; and with null, the deleted ones. */
@@ -154,6 +233,7 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
         changed.entrySet()
                 .removeIf(each -> each.getValue().equals(original.override(each.getKey()))
                         || isSetByPush(each.getKey(), each.getValue(), local)
+                        || baseline.isSetBySweep(each.getKey(), each.getValue(), local)
                         || baseline.hasCarriedOver(each.getKey(), each.getValue())
                         || (isCarriedOver(each.getKey(), local)
                                 && each.getValue().equals(canonical(local.value(each.getKey())))));
@@ -223,10 +303,11 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
     private Map<String, String> restore(Baseline baseline, DestinationConfigs local, Predicate<String> carriedOver) {
         Map<String, String> changes = new TreeMap<>();
         values.forEach((key, now) -> {
-            TargetConfigs before =
-                    isChangedByPush(key) || (overridden.contains(key) && baseline.hasCarriedOver(key, now))
-                            ? baseline.original()
-                            : this;
+            TargetConfigs before = isChangedByPush(key)
+                            || (overridden.contains(key)
+                                    && (baseline.hasCarriedOver(key, now) || baseline.isSetBySweep(key, now, local)))
+                    ? baseline.original()
+                    : this;
             String wanted = carriedOver.test(key) && !local.value(key).equals(before.values.get(key))
                     ? local.value(key)
                     : before.override(key);

@@ -35,12 +35,19 @@ final class ChunkEncoder {
     /** A partition with many holes is slow, and must not keep the window from the others. */
     private static final int REQUESTS_MAX = 32;
 
-    private static final int FILLER_RECORDS = 100_000;
+    private static final int UNIFORM_RECORDS_MAX = 100_000;
+
+    /** A shorter gap shares the batch of its neighbors, and so their codec. */
+    private static final int LONG_GAP_OFFSETS = 10_000;
+
+    /** Fillers multiply the size of a read, so each of these many bytes count as a request. */
+    private static final int FILLED_REQUEST_BYTES = 64 << 10;
 
     /** A null key, a null value and no headers. */
     private static final ByteBuffer EMPTY_RECORD = ByteBuffer.wrap(new byte[] {1, 1, 0});
 
     /**
+     * @param writes none if the partition must first store that it has fillers
      * @param slab the direct buffer that holds the batches, or null
      * @param partial whether it ends before the batches that were read
      */
@@ -54,12 +61,42 @@ final class ChunkEncoder {
         }
     }
 
+    /** Batches of equal records. Their timestamp 0 keeps them out of searches by time, and makes the first real record roll their segment. */
+    private final class Uniform {
+        private final ByteBuffer content;
+        private ByteBuffer last;
+
+        Uniform(ByteBuffer content) {
+            this.content = content;
+        }
+
+        /** One for the first of so many offsets. It is valid until the next call. */
+        ByteBuffer batch(long offsets, int bytesMax) {
+            int count = (int) Math.min(Math.min(UNIFORM_RECORDS_MAX, Math.max(1, bytesMax / 2)), offsets);
+            if (last == null || BatchHeader.recordCount(last, 0) != count) {
+                IntStream.range(0, count).forEach(record -> merged.append(0, content));
+                last = merged.build(Codec.ZSTD);
+            }
+            return last;
+        }
+    }
+
     private final Supplier<ByteBuffer> slabs;
     private final PlainBatches merged = new PlainBatches();
     private final List<Write> writes = new ArrayList<>();
     private ByteBuffer input;
     private ByteBuffer slab;
-    private ByteBuffer filler;
+    private final Uniform leading = new Uniform(EMPTY_RECORD);
+    private final Uniform fillers = new Uniform(FillerRecords.CONTENT);
+
+    /** Where the chunk ends at the latest. */
+    private long end;
+
+    /** Whether the holes of the chunk become fillers. */
+    private boolean fills;
+
+    private int mergedFillers;
+    private int batchBytes;
 
     /** The end of the writes, without the records in {@link #merged}. */
     private long offset;
@@ -70,48 +107,71 @@ final class ChunkEncoder {
         this.slabs = slabs;
     }
 
-    /** The timestamp 0 keeps fillers out of searches by time, and makes the first real record roll their segment. */
-    Chunk fill(long from, long to, int batchBytes) {
-        int count = (int) Math.min(Math.min(FILLER_RECORDS, Math.max(1, batchBytes / 2)), to - from);
-        if (filler == null || BatchHeader.recordCount(filler, 0) != count) {
-            IntStream.range(0, count).forEach(record -> merged.append(0, EMPTY_RECORD));
-            filler = merged.build(Codec.ZSTD);
-        }
+    /** The next of the offsets below the log start. */
+    Chunk advance(long from, long to, int bytesMax) {
+        ByteBuffer batch = leading.batch(to - from, bytesMax);
         slab = null;
-        return new Chunk(List.of(new Write(Write.Kind.FILLER, from, count, copy(filler))), null, false);
+        return new Chunk(
+                List.of(new Write(Write.Kind.LEADING, from, BatchHeader.recordCount(batch, 0), copy(batch), 0)),
+                null,
+                false);
     }
 
-    /** @param from below the last stable offset */
-    Chunk read(LeaderLog log, long from, int readBytes, int batchBytes) {
+    /** @param from below the last stable offset and the limit of the filling */
+    Chunk read(LeaderLog log, long from, int readBytes, int bytesMax, Filling filling) {
         if (from < log.view().startOffset()) {
             return new Chunk(
-                    List.of(Write.markers(Write.Kind.DELETED, from, log.view().startOffset())), null, false);
+                    List.of(Write.markers(
+                            Write.Kind.DELETED,
+                            from,
+                            Math.min(filling.limit(), log.view().startOffset()))),
+                    null,
+                    false);
         }
-        return encode(Batches.read(log, from, readBytes, this::input), from, batchBytes);
+        return encode(Batches.read(log, from, readBytes, this::input), from, bytesMax, filling);
     }
 
-    Chunk encode(Batches batches, long from, int batchBytes) {
+    /** @param bytesMax of a merged batch */
+    Chunk encode(Batches batches, long from, int bytesMax, Filling filling) {
         writes.clear();
         offset = from;
         requests = 0;
+        batchBytes = bytesMax;
+        slab = null;
+        try {
+            Filling.Choice choice = filling.choose(batches, from);
+            end = choice.endOffset();
+            fills = choice.means() == Filling.Means.FILLERS;
+            if (choice.means() == Filling.Means.PADDING) {
+                merged.append(0, FillerRecords.padded(filling.sealBytes()));
+                writes.add(new Write(Write.Kind.PADDING, offset++, 1, copy(merged.build(Codec.NONE)), 1));
+            } else if (choice.means() != Filling.Means.BEGIN) {
+                addAll(batches);
+            }
+        } catch (MalformedRecords e) {
+            throw new Halt(StatusCode.PUSH_UNREADABLE.of(offset, e.getMessage()));
+        }
+        return new Chunk(List.copyOf(writes), slab, offset < end);
+    }
+
+    private void addAll(Batches batches) {
+        // The header of an old format has only the last offset.
         List<BatchView> visible = batches.all().stream()
-                .filter(Batches.Batch::visible)
+                .filter(batch -> batch.visible()
+                        && (batch.view().baseOffset() < end || batch.view().magic() < 2))
                 .map(Batches.Batch::view)
                 .toList();
         slab = sizeOf(visible) < SLAB_BYTES_MIN ? null : slabs.get().clear();
         try (Decompression decompression = new Decompression()) {
             int first = 0;
-            for (int end = 1; end <= visible.size() && requests < REQUESTS_MAX; end++) {
-                if (end == visible.size() || !continues(visible.get(end - 1), visible.get(end))) {
-                    addRun(visible.subList(first, end), batchBytes, decompression);
-                    first = end;
+            for (int next = 1; next <= visible.size() && requests < REQUESTS_MAX; next++) {
+                if (next == visible.size() || !continues(visible.get(next - 1), visible.get(next))) {
+                    addRun(visible.subList(first, next), decompression);
+                    first = next;
                 }
             }
-        } catch (MalformedRecords e) {
-            throw new Halt(StatusCode.PUSH_UNREADABLE.of(offset, e.getMessage()));
         }
-        skipTo(batches.nextOffset());
-        return new Chunk(List.copyOf(writes), slab, offset < batches.nextOffset());
+        skipTo(end);
     }
 
     private ByteBuffer input(int size) {
@@ -128,16 +188,16 @@ final class ChunkEncoder {
         return batches.stream().mapToLong(BatchView::sizeInBytes).sum();
     }
 
-    private static boolean continues(BatchView before, BatchView batch) {
-        return batch.codec() == before.codec() && batch.baseOffset() == before.lastOffset() + 1;
+    private boolean continues(BatchView before, BatchView batch) {
+        return batch.codec() == before.codec() && (fills || batch.baseOffset() == before.lastOffset() + 1);
     }
 
-    private void addRun(List<BatchView> run, int batchBytes, Decompression decompression) {
+    private void addRun(List<BatchView> run, Decompression decompression) {
         Codec codec = run.get(0).codec();
         boolean merges = codec == Codec.NONE
                 ? run.size() > 1
                 : run.size() > PushWriter.IN_FLIGHT_MAX && sizeOf(run) / run.size() < RECOMPRESSED_BYTES_MAX;
-        if (!merges && run.stream().allMatch(this::isPlain)) {
+        if (!merges && !fills && run.stream().allMatch(this::isPlain)) {
             for (BatchView batch : run) {
                 if (skipTo(batch.baseOffset())) {
                     add(batch.bytes());
@@ -156,8 +216,11 @@ final class ChunkEncoder {
                 continue;
             }
             RecordCursor record = small.orElseGet(() -> decompression.openLarge(batch));
-            while (record.next()) {
+            while (record.next() && record.offset() < end) {
                 if (record.offset() >= offset) {
+                    if (fills && !mergeFillers(record, codec)) {
+                        return;
+                    }
                     ByteBuffer content = record.content();
                     if (record.offset() > offset + merged.count() || merged.sizeWith(content) > batchBytes) {
                         endBatch(codec);
@@ -172,11 +235,28 @@ final class ChunkEncoder {
         endBatch(codec);
     }
 
+    /** Fills a short gap before the record. Returns false if the chunk is full. */
+    private boolean mergeFillers(RecordCursor next, Codec codec) {
+        long gap = next.offset() - offset - merged.count();
+        for (long left = gap < LONG_GAP_OFFSETS ? gap : 0; left > 0; left--) {
+            if (merged.sizeWith(FillerRecords.CONTENT) > batchBytes) {
+                endBatch(codec);
+                if (requests >= REQUESTS_MAX) {
+                    return false;
+                }
+            }
+            merged.append(next.timestamp(), FillerRecords.CONTENT);
+            mergedFillers++;
+        }
+        return true;
+    }
+
     /** Whether the target would show the records of the unchanged payload as this cluster does. */
     private boolean isPlain(BatchView batch) {
         ByteBuffer bytes = batch.bytes();
         return LazyRecords.hasNoGaps(batch)
                 && batch.baseOffset() >= offset
+                && batch.lastOffset() < end
                 && !batch.logAppendTime()
                 && BatchHeader.deleteHorizonMs(bytes, 0) < 0;
     }
@@ -189,13 +269,19 @@ final class ChunkEncoder {
 
     private void add(ByteBuffer batch) {
         int count = BatchHeader.recordCount(batch, 0);
-        writes.add(new Write(Write.Kind.RECORDS, offset, count, copy(batch)));
+        writes.add(new Write(Write.Kind.RECORDS, offset, count, copy(batch), mergedFillers));
+        mergedFillers = 0;
         offset += count;
-        requests++;
+        requests += 1 + (fills ? batch.remaining() / FILLED_REQUEST_BYTES : 0);
     }
 
     /** Fills the offsets below this one. Returns false if the chunk is full, after which nothing more is added. */
     private boolean skipTo(long next) {
+        while (fills && next > offset && requests < REQUESTS_MAX) {
+            ByteBuffer batch = fillers.batch(next - offset, batchBytes);
+            mergedFillers = BatchHeader.recordCount(batch, 0);
+            add(batch);
+        }
         if (next > offset && requests < REQUESTS_MAX) {
             Write markers = Write.markers(Write.Kind.MARKERS, offset, next);
             requests += markers.requests();

@@ -64,6 +64,7 @@ final class PartitionPush {
     private long compareUntilMs = Long.MIN_VALUE;
     private long collidedAt = -1;
     private int retries;
+    private long rounds;
 
     /** The leader epoch of the last round. */
     private int checkedEpoch = -1;
@@ -72,6 +73,10 @@ final class PartitionPush {
     private long roundIndex = -1;
 
     private PushWriter writer;
+
+    /** Null until the running round has read the target's log. */
+    private PartitionSweep sweep;
+
     private boolean comparing;
     private boolean retired;
 
@@ -154,8 +159,12 @@ final class PartitionPush {
             writer.stop(null);
         } else if (writer != null) {
             compareOn();
-            if (store.stored().verifiedOffset() < compared && (isComplete() || drops.areDue(compared))) {
+            if (sweep.needsCheckpoint(confirmed)
+                    || (store.stored().verifiedOffset() < compared && (isComplete() || drops.areDue(compared)))) {
                 checkpoint();
+            }
+            if (push.hasFillers() && writer.isIdle() && loop.elapsedMs() >= retryAtMs) {
+                sweep.advance(confirmed, compared).ifPresent(this::then);
             }
             writer.pump();
         } else if (roundIndex < 0 && !store.isBusy() && loop.elapsedMs() >= retryAtMs) {
@@ -179,6 +188,8 @@ final class PartitionPush {
     }
 
     private void round() {
+        Push began = push;
+        long number = ++rounds;
         roundIndex = push.index();
         then(Flow.attempt(() -> {
                     PushWriter.Checked checked = PushWriter.Checked.of(context.log(id));
@@ -186,13 +197,22 @@ final class PartitionPush {
                     return check.read()
                             .thenCompose(log -> {
                                 seen = log;
+                                sweep = new PartitionSweep(
+                                        context,
+                                        id,
+                                        store,
+                                        began,
+                                        log,
+                                        () -> rounds == number && roundIndex >= 0 && mayWrite());
                                 return check.compare(log, progress());
                             })
-                            .thenCompose(equal -> claim(checked));
+                            .thenCompose(equal -> sweep.checkInterrupted())
+                            .thenCompose(intact -> claim(checked));
                 })
                 .whenComplete((ended, cause) -> {
                     roundIndex = -1;
                     writer = null;
+                    sweep = null;
                 }));
     }
 
@@ -211,9 +231,9 @@ final class PartitionPush {
         if (!mayWrite()) {
             return completedFuture(null);
         }
-        return deletions
-                .follow(seen, store.stored())
+        return (sweep.isFrozen() ? completedFuture(store.stored()) : deletions.follow(seen, store.stored()))
                 .thenCompose(raised -> store.claim(progress()
+                        .with(sweep.fillers())
                         .filledTo(raised.origin().fillOffset())
                         .pushedFrom(context.log(id).compactedOffset())))
                 .thenCompose(this::deleteFilled)
@@ -223,22 +243,23 @@ final class PartitionPush {
                     }
                     seen = log;
                     retrying = null;
-                    writer = new PushWriter(context, this, log, claim, checked);
+
+                    writer = new PushWriter(context, this, log, claim, checked, sweep);
                     loop.post(this::advance);
                     return writer.ended();
                 }));
     }
 
     private CompletableFuture<PushProgress> deleteFilled(PushProgress claim) {
-        long fillOffset = claim.origin().fillOffset();
-        return seen.startOffset() < fillOffset && confirmed >= fillOffset
-                ? context.logs().deleteRecords(seen.leader(), at(), fillOffset).thenApply(deleted -> claim)
+        long offset = Math.min(confirmed, claim.origin().fillOffset());
+        return seen.startOffset() < offset && claim.fillers().proof() == null
+                ? context.logs().deleteRecords(seen.leader(), at(), offset).thenApply(deleted -> claim)
                 : completedFuture(claim);
     }
 
     /** The next round deletes on the target what the source of a relay has deleted. */
     void followSourceDeletions() {
-        if (writer != null && deletions.areDue(store.stored())) {
+        if (writer != null && !sweep.isFrozen() && deletions.areDue(store.stored())) {
             writer.stop(null);
         }
     }
@@ -301,7 +322,9 @@ final class PartitionPush {
         retries = 0;
         retrying = null;
         lag.onConfirmed(write);
-        if (drops.onConfirmed(write) || loop.elapsedMs() < compareUntilMs) {
+        if (drops.onConfirmed(write)
+                || loop.elapsedMs() < compareUntilMs
+                || !store.stored().fillers().isSettled()) {
             loop.post(this::advance);
         }
     }
@@ -341,8 +364,8 @@ final class PartitionPush {
                 && error() == null
                 && !store.isBusy()
                 && loop.elapsedMs() >= retryAtMs
-                && !progress().equals(store.stored())) {
-            then(store.update(progress()));
+                && !progress().with(sweep.fillers()).equals(store.stored())) {
+            then(store.update(progress().with(sweep.fillers())));
         }
     }
 
@@ -356,7 +379,7 @@ final class PartitionPush {
         compared = Math.max(compared, Math.min(confirmed, firstOffset()));
         if (!comparing
                 && compared < confirmed
-                && (context.mirror().isBuffer() || loop.elapsedMs() < compareUntilMs)
+                && (context.mirror().isBuffer() || push.hasFillers() || loop.elapsedMs() < compareUntilMs)
                 && loop.elapsedMs() >= retryAtMs) {
             comparing = true;
             then(compare(compared, confirmed, LogComparer.FETCH_BYTES)
@@ -431,12 +454,22 @@ final class PartitionPush {
             notes.add(retrying);
         }
         deletions.warning().ifPresent(notes::add);
+        if (push.stage().isSweep()) {
+            notes.add(StatusCode.PUSH_SWEEPING.of().with("broker", sweep == null ? null : sweep.awaitedBroker()));
+        } else if (push.hasFillers()) {
+            notes.add(StatusCode.PUSH_AWAITS_SWEEP.of());
+        }
         return new PushStatus(
                 id,
                 lag.describe(log, state(), seen == null ? -1 : seen.startOffset(), confirmed, error(), notes),
                 compared,
                 log.map(found -> found.view().sizeInBytes()).orElse(-1L),
-                complete ? push.index() : -1);
+                complete ? push.index() : -1,
+                mayWrite()
+                        && writer != null
+                        && push.hasFillers()
+                        && log.filter(found -> sweep.isReady(found, confirmed, compared))
+                                .isPresent());
     }
 
     LagMeters.Lag sampleLag() {

@@ -33,6 +33,7 @@ final class PushContext {
     private final PushWindow window;
     private final WriteLease<PushWriter> lease;
     private final LogComparer comparer;
+    private final TargetScans scans;
     private final Map<Slot, PushConnection> connections = new HashMap<>();
     private final Map<Integer, Integer> lastSlots = new HashMap<>();
     private boolean closing;
@@ -44,6 +45,7 @@ final class PushContext {
         this.window = new PushWindow(mirror, budget);
         this.lease = new WriteLease<>(mirror, PushProgress.FENCE_MS / 2, PushWriter::pump, PushWriter::stop);
         this.comparer = new LogComparer(this, ranges);
+        this.scans = new TargetScans(this);
     }
 
     LeaderContext mirror() {
@@ -68,6 +70,10 @@ final class PushContext {
 
     WriteLease<PushWriter> lease() {
         return lease;
+    }
+
+    TargetScans scans() {
+        return scans;
     }
 
     LogComparer comparer() {

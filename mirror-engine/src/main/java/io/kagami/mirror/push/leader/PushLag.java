@@ -49,9 +49,10 @@ final class PushLag {
 
     void onConfirmed(Write write) {
         onMeasured();
-        if (write.kind() == Write.Kind.RECORDS) {
+        if (write.kind() == Write.Kind.RECORDS || write.kind() == Write.Kind.PADDING) {
             pushedBytes += write.sizeInBytes();
-            context.mirror().meters().push().appended(write.sizeInBytes(), write.count());
+            context.mirror().meters().push().appended(write.sizeInBytes(), write.count() - write.fillers());
+            context.mirror().meters().push().filled(write.fillers());
         } else if (write.isMarkers()) {
             skipped += write.kind() == Write.Kind.DELETED ? write.count() : 0;
             context.mirror().meters().push().filled(write.count());

@@ -209,7 +209,8 @@ public final class PushLeader implements PushCalls {
     }
 
     @Override
-    public CompletionStage<PushCost> estimate(MirrorPartition partition, Map<String, String> retention) {
+    public CompletionStage<PushCost> estimate(
+            MirrorPartition partition, Map<String, String> retention, boolean sweeps) {
         LeaderLog log = mirror.local()
                 .log(partition)
                 .orElseThrow(() -> new Refused(
@@ -219,7 +220,9 @@ public final class PushLeader implements PushCalls {
         return CompletableFuture.supplyAsync(
                 () -> CostEstimate.of(
                         log,
-                        new PushProgress.Origin(0, 0, RemovalCounter.retainedOffset(log.view(), retention, nowMs))),
+                        new PushProgress.Origin(0, 0, RemovalCounter.retainedOffset(log.view(), retention, nowMs)),
+                        sweeps,
+                        nowMs),
                 mirror.pushes().readers(log.view(), 0));
     }
 

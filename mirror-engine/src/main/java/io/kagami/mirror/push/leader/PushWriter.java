@@ -11,7 +11,6 @@ import io.kagami.mirror.push.leader.ChunkEncoder.Chunk;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.client.AnswerLost;
 import io.kagami.protocol.records.PlainBatches;
-import io.kagami.protocol.status.PushCost;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -22,6 +21,9 @@ import org.apache.kafka.common.protocol.Errors;
 final class PushWriter {
     /** As many batches can be misplaced behind a foreign write. */
     static final int IN_FLIGHT_MAX = 5;
+
+    /** A round advances an empty target by at most about 40 MB, which the next round deletes. */
+    private static final int ADVANCED_OFFSETS_MAX = 1 << 26;
 
     /** This cluster's log as it was when the target was checked. */
     record Checked(int leaderEpoch, long removedOffset, long startOffset) {
@@ -49,6 +51,7 @@ final class PushWriter {
     private final int broker;
 
     private final Checked checked;
+    private final PartitionSweep sweep;
 
     /** Unless it is 0, the writer only advances the target to this offset. */
     private final long fillOffset;
@@ -75,17 +78,28 @@ final class PushWriter {
     /** Whether the target would reject a batch behind those in flight, if one of them fails. */
     private boolean ordered;
 
+    /** See {@link Filling}. An earlier round may have left an unpadded filler. */
+    private boolean owesPadding = true;
+
     private boolean stopped;
     private Throwable failure;
 
-    PushWriter(PushContext context, PartitionPush owner, TargetLog log, PushProgress claim, Checked checked) {
+    PushWriter(
+            PushContext context,
+            PartitionPush owner,
+            TargetLog log,
+            PushProgress claim,
+            Checked checked,
+            PartitionSweep sweep) {
+        this.sweep = sweep;
         this.context = context;
         this.owner = owner;
         this.generation = claim.generation();
         this.broker = log.leader();
         this.checked = checked;
-        this.fillOffset =
-                log.endOffset() < claim.origin().fillOffset() ? claim.origin().fillOffset() : 0;
+        this.fillOffset = log.endOffset() < claim.origin().fillOffset()
+                ? Math.min(claim.origin().fillOffset(), log.endOffset() + ADVANCED_OFFSETS_MAX)
+                : 0;
         this.readOffset = log.endOffset();
         TargetLog.Producer producer = log.producer(owner.target().producerId());
         boolean collides = owner.collidedAt() == log.endOffset();
@@ -140,8 +154,10 @@ final class PushWriter {
         long from = readOffset;
         int batchBytes = target().batchBytes();
         if (fillOffset > 0) {
-            if (from < fillOffset) {
-                await(context.window().read((encoder, bytes) -> encoder.fill(from, fillOffset, batchBytes)));
+            if (sweep.isFrozen()) {
+                return;
+            } else if (from < fillOffset) {
+                await(context.window().read((encoder, bytes) -> encoder.advance(from, fillOffset, batchBytes)));
             } else if (chunks.isEmpty()) {
                 stop(null);
             }
@@ -154,11 +170,12 @@ final class PushWriter {
                 .orElse(null);
         if (log == null) {
             stop(null);
-        } else if (from < log.pushableOffset()) {
+        } else if (from < sweep.limit(log)) {
             int wanted = readBytes;
+            Filling filling = sweep.filling(log, owesPadding);
             await(context.window()
-                    .read((encoder, bytes) ->
-                            encoder.read(checkedLog(from).pushable(), from, Math.min(wanted, bytes), batchBytes)));
+                    .read((encoder, bytes) -> encoder.read(
+                            checkedLog(from).pushable(), from, Math.min(wanted, bytes), batchBytes, filling)));
         } else if (cancelWait == null) {
             cancelWait = context.mirror().local().onCommit(owner.id(), log.highWatermark(), () -> context.flow()
                     .loop()
@@ -190,11 +207,15 @@ final class PushWriter {
 
     private void onChunk(Chunk chunk) {
         reading = null;
+        if (chunk.writes().isEmpty()) {
+            context.window().release(chunk);
+            sweep.begin();
+            owner.checkpoint();
+            return;
+        }
         chunks.add(chunk);
         for (Write write : chunk.writes()) {
-            if (write.isMarkers() && write.count() > PushCost.HOLES_MAX) {
-                throw new Halt(StatusCode.PUSH_TOO_SPARSE.of(at().partition(), write.count(), PushCost.HOLES_MAX));
-            }
+            owesPadding = write.fillers() > 0 ? write.kind() != Write.Kind.PADDING : owesPadding;
         }
         queued.addAll(chunk.writes());
         readOffset = chunk.endOffset();
@@ -227,7 +248,7 @@ final class PushWriter {
         long timestamp = write.isMarkers() ? nowMs : BatchHeader.maxTimestamp(write.batch(), 0);
         // Kafka expires a producer by the time of its last record, and then accepts any sequence. Half of that period
         // is the margin for clocks.
-        ordered = write.kind() == Write.Kind.FILLER
+        ordered = write.kind() == Write.Kind.LEADING
                 ? forgottenAtMs != Long.MIN_VALUE
                 : write.kind() == Write.Kind.RECORDS && nowMs < forgottenAtMs;
         forgottenAtMs = Math.min(nowMs, timestamp) + target().producerExpiryMs() / 2;

@@ -123,13 +123,13 @@ final class RecordComparison {
         while (theirs.offset() < end || ours.offset() < end) {
             boolean onTarget = theirs.offset() <= ours.lastOffset();
             boolean onLocal = ours.offset() <= theirs.lastOffset();
-            if (onTarget) {
-                checkTarget(theirs, onLocal ? ours : null);
-            }
-            if (onLocal && ours.isRecord() && !(onTarget && theirs.isRecord())) {
+            boolean filler = onTarget && checkTarget(theirs, onLocal ? ours : null);
+            if (onLocal && ours.isRecord() && !(onTarget && theirs.isRecord() && !filler)) {
                 checkMissing(
                         ours.record(),
-                        onTarget && theirs.batch().control() && theirs.batch().producerId() == rules.producerId());
+                        onTarget
+                                && (filler || theirs.batch().control())
+                                && theirs.batch().producerId() == rules.producerId());
             }
             long last = Math.min(theirs.lastOffset(), ours.lastOffset());
             if (theirs.lastOffset() == last) {
@@ -159,8 +159,12 @@ final class RecordComparison {
                 .toList();
     }
 
-    /** @param ours null if this cluster has nothing at the offset */
-    private void checkTarget(LogCursor theirs, LogCursor ours) {
+    /**
+     * Returns whether the target has a filler, which stands for a hole as a marker does.
+     *
+     * @param ours null if this cluster has nothing at the offset
+     */
+    private boolean checkTarget(LogCursor theirs, LogCursor ours) {
         long offset = theirs.offset();
         boolean pushed = theirs.batch().producerId() == rules.producerId();
         boolean copy = pushed || offset < rules.sharedOffset();
@@ -178,12 +182,17 @@ final class RecordComparison {
             if (!copy && ControlRecord.of(theirs.batch().bytes(), 0).type() == ControlRecord.COMMIT) {
                 differ(offset, "the target has committed a transaction of its own");
             }
-            return;
+            return false;
         }
         targetRecords++;
         if (ours != null && ours.hasRecord(theirs)) {
             equal++;
             equalEnd = offset + 1;
+        } else if (FillerRecords.isFiller(theirs.record())) {
+            if (!pushed || !rules.known().fillers().pending()) {
+                differ(offset, "the target has a filler that this push would not remove");
+            }
+            return true;
         } else if (ours != null || !copy || offset >= local.lastStableOffset() || (pushed && isMisplaced(theirs))) {
             onlyOnTarget.add(theirs.batch());
             differ(
@@ -199,6 +208,7 @@ final class RecordComparison {
         } else if (!pushed && mayBeStray(theirs)) {
             strays.add(new Stray(copyOf(theirs.record().key()), offset, theirs.batch()));
         }
+        return false;
     }
 
     /**
@@ -245,7 +255,7 @@ final class RecordComparison {
         return ByteBuffer.allocate(key.remaining()).put(key).flip();
     }
 
-    /** A new leader can still have records where its predecessor has written fillers. */
+    /** A new leader can still have records where its predecessor has advanced the target. */
     private long localStart() {
         return Math.max(local.startOffset(), rules.known().origin().fillOffset());
     }
@@ -276,7 +286,7 @@ final class RecordComparison {
         return !removable || (offset >= localStart() && unpushed.hasRecord(theirs));
     }
 
-    /** @param marked whether a marker of this push has the offset, which the target's compaction cannot explain */
+    /** @param marked whether a marker or filler of this push has the offset, which the target's compaction cannot explain */
     private void checkMissing(RecordCursor record, boolean marked) {
         boolean uncompacted = record.offset() >= rules.known().compaction().mostOffset();
         // If the target loses its last records, the next markers take their place. The check after that error must look

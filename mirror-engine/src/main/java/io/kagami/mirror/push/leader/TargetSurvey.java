@@ -15,6 +15,7 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPushes;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.core.Fillers;
 import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.push.leader.RecordComparison.Result;
@@ -205,7 +206,13 @@ final class TargetSurvey {
                             .orElse(null);
             return new Survey(
                     start,
-                    obstacle == null ? CostEstimate.of(local, start.origin()) : PushCost.NONE,
+                    obstacle == null
+                            ? CostEstimate.of(
+                                    local,
+                                    start.origin(),
+                                    target.sweeps(),
+                                    context.flow().loop().nowMs())
+                            : PushCost.NONE,
                     obstacle,
                     log.startOffset() > local.view().startOffset());
         }));
@@ -231,7 +238,14 @@ final class TargetSurvey {
         PushProgress.Compaction compaction =
                 log.isEmpty() ? new PushProgress.Compaction(Long.MAX_VALUE, 0, 0) : known.compaction();
         return new PushProgress(
-                origin, compaction, known.verifiedOffset(), log.endOffset(), 0, PushProgress.NO_OWNER, null);
+                origin,
+                compaction,
+                known.verifiedOffset(),
+                log.endOffset(),
+                0,
+                PushProgress.NO_OWNER,
+                null,
+                log.isEmpty() ? Fillers.NONE : known.fillers().with(null));
     }
 
     CompletableFuture<HistoryStep> compareHistory(long from) {

@@ -7,14 +7,17 @@ import java.nio.ByteBuffer;
  *
  * @param count the offsets that it takes
  * @param batch null for markers
+ * @param fillers those of its records that stand for holes
  */
-record Write(Kind kind, long offset, long count, ByteBuffer batch) {
+record Write(Kind kind, long offset, long count, ByteBuffer batch, int fillers) {
     static final int MARKERS_PER_REQUEST = 1_000;
 
     enum Kind {
         RECORDS,
         /** Empty records below the log start offset, which are deleted afterwards. */
-        FILLER,
+        LEADING,
+        /** One filler of the size of a segment; see {@link Filling}. */
+        PADDING,
         MARKERS,
         /** Markers for offsets that this cluster has deleted. */
         DELETED
@@ -25,7 +28,7 @@ record Write(Kind kind, long offset, long count, ByteBuffer batch) {
     }
 
     static Write markers(Kind kind, long offset, long endOffset) {
-        return new Write(kind, offset, endOffset - offset, null);
+        return new Write(kind, offset, endOffset - offset, null, 0);
     }
 
     long requests() {

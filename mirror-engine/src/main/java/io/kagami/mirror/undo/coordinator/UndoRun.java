@@ -63,6 +63,7 @@ final class UndoRun {
             StatusCode.UNDO_APPENDS,
             StatusCode.UNDO_MARKERS,
             StatusCode.PUSH_ADVANCES,
+            StatusCode.PUSH_FILLERS,
             StatusCode.PUSH_HOLES);
 
     private static final int PUSHES_MAX = 3;
@@ -424,6 +425,8 @@ final class UndoRun {
                             .mapToLong(part -> Math.max(0, part.lag()))
                             .sum();
                     return parts.stream().allMatch(part -> part.lag() == 0)
+                                    && pushed.stream()
+                                            .noneMatch(topic -> topic.push().hasFillers())
                             ? Optional.empty()
                             : Optional.of(parts.stream()
                                     .flatMap(part -> part.notes().stream())

@@ -22,6 +22,7 @@ import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.CompressionType;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
 import org.apache.kafka.common.record.internal.RecordBatch;
@@ -29,6 +30,8 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 
 class ChunkEncoderTest {
+    private static final Filling MARKERS = Filling.markersBelow(Long.MAX_VALUE);
+
     private final ChunkEncoder encoder = new ChunkEncoder(() -> ByteBuffer.allocateDirect(ChunkEncoder.SLAB_BYTES));
 
     /** Kafka's classes write the log, and read what a broker would append. */
@@ -64,10 +67,62 @@ class ChunkEncoderTest {
         }
         Batches batches = Batches.of(log.flip(), next -> List.of(), 14);
 
-        assertThat(encoder.encode(batches, 0, 100_000).writes())
+        assertThat(encoder.encode(batches, 0, 100_000, MARKERS).writes())
                 .map(Write::count)
                 .containsExactly(6L, 2L, 6L);
         assertThat(push(batches, 0, 100_000)).isEqualTo(visible);
+    }
+
+    /** Each read sees only a few batches, and each chunk may be the first of a new leader. */
+    @Test
+    void fillersTakeEveryHoleAndTheLastIsFollowedByASegment() {
+        int sealBytes = 200_000;
+        for (int seed = 0; seed < 60; seed++) {
+            Random random = new Random(seed);
+            ByteBuffer bytes = ByteBuffer.allocate(1 << 20);
+            List<AbortedTransaction> aborted = new ArrayList<>();
+            TreeMap<Long, SimpleRecord> visible = new TreeMap<>();
+            long end = 0;
+            for (int i = 0; i < 30; i++) {
+                end = appendBatch(random, CompressionType.forId(seed % 5), end, bytes, aborted, visible);
+            }
+            Batches log = Batches.of(bytes.flip(), next -> aborted, end);
+            Filling filling = new Filling(end - 1, sealBytes, true, true, end);
+            Map<Long, SimpleRecord> target = new TreeMap<>();
+            long offset = 0;
+            long afterFiller = sealBytes;
+            while (offset < end - 1) {
+                long from = offset;
+                List<Batches.Batch> read = log.all().stream()
+                        .filter(batch -> batch.view().lastOffset() >= from)
+                        .limit(random.nextInt(1, 12))
+                        .toList();
+                for (Write write : encoder.encode(
+                                new Batches(
+                                        read, read.get(read.size() - 1).view().lastOffset() + 1),
+                                from,
+                                20_000,
+                                filling)
+                        .writes()) {
+                    assertThat(write.offset()).isEqualTo(offset);
+                    assertThat(write.isMarkers()).as("seed %d", seed).isFalse();
+                    assertThat(write.sizeInBytes())
+                            .isLessThanOrEqualTo(write.kind() == Write.Kind.PADDING ? sealBytes : 30_000);
+                    offset += append(write, target);
+                    afterFiller = (write.fillers() > 0 ? 0 : afterFiller) + write.sizeInBytes();
+                    target.values()
+                            .removeIf(record -> record.headers().length == 1
+                                    && record.headers()[0].key().equals("kagami.filler")
+                                    && record.key() == null);
+                }
+                assertThat(offset).as("seed %d", seed).isGreaterThan(from).isLessThan(end);
+            }
+
+            assertThat(target).as("seed %d", seed).isEqualTo(visible.headMap(end - 1));
+            assertThat(afterFiller + DefaultRecordBatch.RECORD_BATCH_OVERHEAD)
+                    .as("seed %d", seed)
+                    .isGreaterThan(sealBytes);
+        }
     }
 
     private static long appendBatch(
@@ -130,7 +185,7 @@ class ChunkEncoderTest {
                             .filter(batch -> batch.view().lastOffset() >= position)
                             .toList(),
                     log.nextOffset());
-            for (Write write : encoder.encode(read, end, batchBytes).writes()) {
+            for (Write write : encoder.encode(read, end, batchBytes, MARKERS).writes()) {
                 assertThat(write.offset()).isEqualTo(end);
                 end += write.isMarkers() ? write.count() : append(write, target);
             }
@@ -164,7 +219,7 @@ class ChunkEncoderTest {
                         .append(1, null, new byte[16_000])
                         .build()));
 
-        assertThat(encoder.encode(Batches.of(log.flip(), next -> List.of(), 50), 0, 500_000)
+        assertThat(encoder.encode(Batches.of(log.flip(), next -> List.of(), 50), 0, 500_000, MARKERS)
                         .writes())
                 .extracting(Write::count)
                 .containsExactly(31L, 19L);
@@ -181,10 +236,10 @@ class ChunkEncoderTest {
     }
 
     @Test
-    void fillersEndAtTheLogStartOffset() {
+    void anAdvanceEndsAtTheLogStartOffset() {
         Map<Long, SimpleRecord> target = new TreeMap<>();
 
-        assertThat(append(encoder.fill(7, 10, 1_000_000).writes().get(0), target))
+        assertThat(append(encoder.advance(7, 10, 1_000_000).writes().get(0), target))
                 .isEqualTo(3);
         assertThat(target).containsOnlyKeys(7L, 8L, 9L);
     }

@@ -13,10 +13,14 @@ import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.status.PushCost;
+import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.UUID;
+import org.apache.kafka.common.record.internal.ControlRecordType;
+import org.apache.kafka.common.record.internal.EndTransactionMarker;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,7 +29,7 @@ class CostEstimateTest {
     Path root;
 
     /** The log is too large for the first samples. Its first batches are small, and each follows a gap. */
-    private PushCost costOf(int gaps, long gapOffsets, long lastGap) {
+    private PushCost costOf(int gaps, long gapOffsets, long lastGap, boolean sweeps) {
         LogOptions options = new LogOptions(1 << 30, Long.MAX_VALUE, 4096, 1 << 20);
         try (LogDirectory directory = FileLogDirectory.open(root, name -> options, InstantSource.system())) {
             PartitionLog log = directory.create(new LogName("t", 0), new UUID(1, 2), options);
@@ -38,7 +42,7 @@ class CostEstimateTest {
             }
             append(log, lastGap, 1);
             long end = log.view().endOffset();
-            return CostEstimate.of(new LeaderLog(log.view(), end, end, 0), new PushProgress.Origin(0, 0, 0));
+            return CostEstimate.of(new LeaderLog(log.view(), end, end, 0), new PushProgress.Origin(0, 0, 0), sweeps, 0);
         }
     }
 
@@ -55,26 +59,53 @@ class CostEstimateTest {
 
     @Test
     void aSingleGapIsNotExtrapolated() {
-        assertThat(costOf(1, 1, 0).holes()).isEqualTo(1);
+        assertThat(costOf(1, 1, 0, true).holes()).isEqualTo(1);
     }
 
     @Test
     void repeatedGapsAreExtrapolatedApartFromTheCount() {
-        PushCost cost = costOf(10, 1, 0);
+        PushCost cost = costOf(10, 1, 0, false);
         assertThat(cost.extrapolatedHoles()).isPositive();
         assertThat(cost.holes() - cost.extrapolatedHoles()).isEqualTo(10);
     }
 
     @Test
-    void anExtrapolationRefusesNoPush() {
-        PushCost cost = costOf(2, 50_000, PushCost.HOLES_MAX - 100_000);
-        assertThat(cost.refusal(0)).isEmpty();
-        assertThat(new PushCost(1L << 40, 0, 0, 1L << 30, 2, (1L << 30) - 2).refusal(0))
-                .isEmpty();
+    void aLongGapBecomesFillersOnlyIfTheTargetSweeps() {
+        assertThat(costOf(0, 0, 20_000_000, true))
+                .extracting(PushCost::holes, PushCost::fillers)
+                .containsExactly(0L, 20_000_000L);
+        assertThat(costOf(0, 0, 20_000_000, false))
+                .extracting(PushCost::holes, PushCost::fillers)
+                .containsExactly(20_000_000L, 0L);
     }
 
     @Test
-    void countedHolesAboveTheLimitRefuseIt() {
-        assertThat(costOf(2, 50_000, PushCost.HOLES_MAX).refusal(0)).isPresent();
+    void fastTransactionsAreAnOverloadUntilTheyEnd() {
+        LogOptions options = new LogOptions(1 << 30, Long.MAX_VALUE, 4096, 1 << 20);
+        try (LogDirectory directory = FileLogDirectory.open(root, name -> options, InstantSource.system())) {
+            PartitionLog log = directory.create(new LogName("t", 0), new UUID(1, 2), options);
+            for (int i = 0; i < 50; i++) {
+                append(log, 0, 1);
+                log.appendMirrored(MemoryRecords.withEndTransactionMarker(
+                                log.view().endOffset(),
+                                10L * i,
+                                0,
+                                7,
+                                (short) 0,
+                                new EndTransactionMarker(ControlRecordType.COMMIT, 0))
+                        .buffer());
+            }
+            LeaderLog leader = new LeaderLog(log.view(), 100, 100, 0);
+            PushProgress.Origin origin = new PushProgress.Origin(0, 0, 0);
+            PushCost cost = CostEstimate.of(leader, origin, true, 500);
+
+            assertThat(cost.transactionRate()).isEqualTo(100);
+            assertThat(cost.overload(0)).isEmpty();
+            assertThat(cost.overload(40))
+                    .hasValueSatisfying(notice -> assertThat(notice.is(StatusCode.PUSH_TRANSACTION_RATE))
+                            .isTrue());
+            assertThat(CostEstimate.of(leader, origin, true, 3_600_000).transactionRate())
+                    .isZero();
+        }
     }
 }

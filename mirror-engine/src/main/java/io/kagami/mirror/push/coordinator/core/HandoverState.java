@@ -122,7 +122,11 @@ public record HandoverState(
     /** While the topics are writable, the timeout counts from the last progress. */
     private HandoverState afterComparison(
             List<PushedTopic> seen, List<PushStatus> statuses, Notice reason, long nowMs) {
-        if (!statuses.stream().allMatch(status -> status.description().state().equals(PushState.PUSHING.name()))) {
+        if (seen.stream()
+                        .anyMatch(topic -> topic.push().hasFillers()
+                                || topic.push().stage().isSweep())
+                || !statuses.stream()
+                        .allMatch(status -> status.description().state().equals(PushState.PUSHING.name()))) {
             return with(seen, progress, false).to(Step.OBSERVE, reason);
         }
         Map<MirrorPartition, Long> goals = new HashMap<>(progress.goals);

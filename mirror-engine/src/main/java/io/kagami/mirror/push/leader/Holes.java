@@ -1,0 +1,67 @@
+package io.kagami.mirror.push.leader;
+
+import io.kagami.log.core.BatchHeader;
+import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.status.PushCost;
+
+/**
+ * The offsets without a visible record in one read, estimated from the headers of its batches. A compressed batch of an old format counts as a gap.
+ *
+ * @param gaps those that no batch has, as compaction or an offset gap leaves them; the rest are markers and aborted records
+ */
+record Holes(long count, long runs, long gaps, long gapRuns) {
+    /** Fewer runs say nothing about the unread offsets. */
+    private static final int EXTRAPOLATED_RUNS_MIN = 8;
+
+    static Holes of(Batches batches, long from) {
+        long hidden = 0;
+        long hiddenRuns = 0;
+        long gaps = 0;
+        long gapRuns = 0;
+        long expected = from;
+        boolean visible = true;
+        for (Batches.Batch each : batches.all()) {
+            BatchView batch = each.view();
+            long offsets = batch.lastOffset() + 1 - Math.max(from, batch.baseOffset());
+            long records = batch.magic() < 2 ? offsets : Math.min(offsets, BatchHeader.recordCount(batch.bytes(), 0));
+            gaps += Math.max(0, batch.baseOffset() - expected) + offsets - records;
+            gapRuns += (batch.baseOffset() > expected ? 1 : 0) + Math.min(offsets - records, records + 1);
+            hidden += each.isHidden() ? records : 0;
+            hiddenRuns += each.isHidden() && visible ? 1 : 0;
+            visible = each.visible();
+            expected = batch.lastOffset() + 1;
+        }
+        if (batches.nextOffset() > expected) {
+            gaps += batches.nextOffset() - expected;
+            gapRuns++;
+        }
+        return new Holes(hidden + gaps, hiddenRuns + gapRuns, gaps, gapRuns);
+    }
+
+    /**
+     * Whether the gaps are worth a sweep. Markers and aborted records never are, because the pause of each sweep would collect enough for the next.
+     *
+     * @param weight how many reads like this one the backlog has
+     */
+    boolean beginFillers(double weight) {
+        double factor = gapRuns >= EXTRAPOLATED_RUNS_MIN ? Math.max(1, weight) : 1;
+        return PushCost.prefersFillers(Math.round(gaps * factor), Math.round(gapRuns * factor));
+    }
+
+    /** The last offset of the range that has no visible record, or -1. */
+    static long last(Batches batches, long from, long to) {
+        long last = -1;
+        long expected = from;
+        try (Decompression decompression = new Decompression()) {
+            for (LogCursor cursor = new LogCursor(decompression, offset -> batches, from, to);
+                    cursor.offset() < to;
+                    cursor.next()) {
+                if (cursor.isRecord()) {
+                    last = cursor.offset() > expected ? cursor.offset() - 1 : last;
+                    expected = cursor.offset() + 1;
+                }
+            }
+        }
+        return expected < to ? to - 1 : last;
+    }
+}

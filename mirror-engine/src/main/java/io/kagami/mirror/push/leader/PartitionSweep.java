@@ -1,0 +1,284 @@
+package io.kagami.mirror.push.leader;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.ports.LocalPushes.LeaderLog;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.core.Fillers;
+import io.kagami.mirror.push.core.Fillers.Proof;
+import io.kagami.mirror.push.core.Fillers.Range;
+import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.push.core.TargetConfigs;
+import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.source.TargetReplicas;
+import io.kagami.mirror.status.TargetLog;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.status.StatusCode;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
+
+/**
+ * A leader's part of the sweeps of one partition, during one round: what it may write, and the proof that the target's cleaner has removed the
+ * fillers and nothing that compaction keeps. Used on the mirror's loop only.
+ */
+final class PartitionSweep {
+    private static final long POLL_MS_MIN = 500;
+    private static final long POLL_MS_MAX = 15_000;
+
+    /** The wait between two probes is this fraction of the time since the first. */
+    private static final int POLL_DIVISOR = 16;
+
+    private final PushContext context;
+    private final MirrorPartition id;
+    private final ProgressStore store;
+    private final Push push;
+    private final TargetLog target;
+    private final BooleanSupplier current;
+
+    private final long beganAtMs;
+
+    /** By broker, the offset up to which its replica has no filler. */
+    private final Map<Integer, Long> cleaned = new HashMap<>();
+
+    /** What the next checkpoint stores, or null. */
+    private Fillers next;
+
+    /** The partition is ready for a sweep when it has pushed and compared what was there at one moment. */
+    private long goal = Long.MAX_VALUE;
+
+    private int awaitedBroker;
+    private long pollAtMs = Long.MIN_VALUE;
+    private boolean scanning;
+
+    /**
+     * @param push as it is during the round, apart from its partitions
+     * @param target at the beginning of the round
+     * @param current whether the round still runs
+     *
+     */
+    PartitionSweep(
+            PushContext context,
+            MirrorPartition id,
+            ProgressStore store,
+            Push push,
+            TargetLog target,
+            BooleanSupplier current) {
+        this.current = current;
+        this.context = context;
+        this.id = id;
+        this.store = store;
+        this.push = push;
+        this.target = target;
+
+        this.beganAtMs = context.flow().loop().elapsedMs();
+        this.awaitedBroker = target.leader();
+    }
+
+    private Fillers stored() {
+        return store.stored().fillers();
+    }
+
+    /** What a checkpoint must store. */
+    Fillers fillers() {
+        return next == null ? stored() : next;
+    }
+
+    /** Whether the coordinator or the writer waits for a checkpoint. */
+    boolean needsCheckpoint(long confirmed) {
+        return !fillers().equals(stored())
+                || (push.stage() == Push.Stage.SEALING && store.stored().confirmedOffset() < confirmed);
+    }
+
+    void begin() {
+        next = stored().begun();
+    }
+
+    /** Whether the target's log must stay as it is, apart from the write that seals it. */
+    boolean isFrozen() {
+        return push.stage().isSweep();
+    }
+
+    /** A partition with fillers keeps its last offset back, so that a sweep has something to roll the target's segment with. */
+    long limit(LeaderLog log) {
+        Proof proof = stored().proof();
+        if (push.stage() == Push.Stage.SEALING && proof != null) {
+            return Math.min(log.pushableOffset(), proof.sealedOffset());
+        }
+        return isFrozen() || !fillers().equals(stored()) ? 0 : log.pushableOffset() - (stored().pending() ? 1 : 0);
+    }
+
+    Filling filling(LeaderLog log, boolean owesPadding) {
+        boolean permitted = push.stage() == Push.Stage.PUSHING
+                && push.target().sealBytes() > 0
+                && (stored().pending()
+                        || TargetConfigs.toleratesSweep(context.mirror()
+                                .destinationConfigs(
+                                        context.mirror().cluster().configs().overrides(id.topic()))));
+        return permitted
+                ? new Filling(
+                        limit(log),
+                        push.target().sealBytes(),
+                        stored().pending(),
+                        owesPadding,
+                        Math.max(log.highWatermark(), sourceEnd(log)))
+                : Filling.markersBelow(limit(log));
+    }
+
+    /** 0 unless the topic is relayed, and then -1 if it is unknown. */
+    private long sourceEnd(LeaderLog log) {
+        return context.mirror()
+                        .cluster()
+                        .topic(id.topic())
+                        .filter(topic -> topic.role().isRelayed())
+                        .isPresent()
+                ? log.source().endOffset()
+                : 0;
+    }
+
+    /** Only for a topic with fillers. */
+    boolean isReady(LeaderLog log, long confirmed, long compared) {
+        if (sourceEnd(log) < 0 || log.pushableOffset() < confirmed) {
+            return false;
+        }
+        long horizon = Math.max(log.highWatermark(), sourceEnd(log));
+        goal = Math.min(goal, horizon);
+        return !isFrozen()
+                && compared >= goal - 1
+                && (!stored().pending() || log.pushableOffset() > confirmed || horizon <= confirmed);
+    }
+
+    /** Precedes the round's claim. If a sweep was interrupted, the cleaner may have run. */
+    CompletableFuture<Void> checkInterrupted() {
+        Proof proof = stored().proof();
+        return proof == null || push.stage().isSweep()
+                ? completedFuture(null)
+                : check(proof).thenRun(() -> next = stored().with(null));
+    }
+
+    /** Starts the scan that is due, if there is one. The writer must be idle. It fails with a {@link Halt} if records are lost. */
+    Optional<CompletableFuture<Void>> advance(long confirmed, long compared) {
+        if (context.mirror().isBuffer() && push.stage() == Push.Stage.PUSHING) {
+            keepFetching(confirmed);
+        }
+        if (scanning || !fillers().equals(stored()) || context.flow().loop().elapsedMs() < pollAtMs) {
+            return Optional.empty();
+        }
+        Proof proof = stored().proof();
+        CompletableFuture<Fillers> step =
+                switch (push.stage()) {
+                    case MEASURING -> proof == null && compared >= confirmed ? measure(confirmed) : null;
+                    // The cleaner also compacts a partition without fillers, for as long as the others need it.
+                    case SWEEPING ->
+                        proof == null || (!stored().pending() && hasPendingSibling()) ? null : awaitCleaner(proof);
+
+                    default -> null;
+                };
+        scanning = step != null;
+        return Optional.ofNullable(step)
+                .map(running -> running.<Void>handle((result, failure) -> {
+                    scanning = false;
+                    if (failure != null && current.getAsBoolean()) {
+                        throw new CompletionException(Causes.of(failure));
+                    }
+                    next = result;
+                    return null;
+                }));
+    }
+
+    /** The offsets that are kept back pin their segments, which could fill a buffer before the topic is ready for a sweep. */
+    private void keepFetching(long confirmed) {
+        context.mirror()
+                .pushes()
+                .log(id)
+                .filter(log ->
+                        log.view().startOffset() >= confirmed && log.view().endOffset() <= confirmed + 1)
+                .ifPresent(log -> context.mirror().buffer().need(id, log.view().endOffset() + 1));
+    }
+
+    private CompletableFuture<Fillers> measure(long end) {
+        Range records = new Range(
+                Math.min(
+                        end,
+                        Math.max(target.startOffset(), store.stored().origin().fillOffset())),
+                end);
+        return digest(records).thenApply(digest -> {
+            boolean pending = stored().pending();
+            // A cleaner works in the order of the offsets. If the leader's has run, it is unknown where the followers'
+            // fillers end.
+            Range probed = digest.lastFiller() >= 0
+                    ? new Range(digest.lastFiller(), digest.lastFiller() + 1)
+                    : new Range(pending ? Math.max(records.from(), stored().sweptOffset()) : end, end);
+            long sealed = pending && context.log(id).pushableOffset() > end ? end + 1 : end;
+            return stored().with(new Proof(records, digest.value(), probed, sealed));
+        });
+    }
+
+    private CompletableFuture<Fillers> awaitCleaner(Proof proof) {
+        long nowMs = context.flow().loop().elapsedMs();
+        pollAtMs = nowMs + Math.max(POLL_MS_MIN, Math.min(POLL_MS_MAX, (nowMs - beganAtMs) / POLL_DIVISOR));
+
+        return areClean(stored().pending() ? List.of(target.leader()) : List.of(), proof)
+                .thenCompose(clean -> clean && stored().pending()
+                        ? new TargetReplicas(context.client())
+                                .partitions(id.topic())
+                                .thenCompose(
+                                        all -> areClean(all.get(id.partition()).replicaNodes(), proof))
+                        : completedFuture(clean))
+                .thenCompose(clean -> clean
+                        ? check(proof).thenApply(digest -> digest.lastFiller() < 0 ? stored().swept() : stored())
+                        : completedFuture(stored()));
+    }
+
+    private boolean hasPendingSibling() {
+        return context.mirror().pushed(id.topic()).stream()
+                .flatMap(topic -> topic.push().partitions().stream())
+                .anyMatch(each -> each.fillers().pending());
+    }
+
+    private CompletableFuture<Boolean> areClean(List<Integer> brokers, Proof proof) {
+        Range probed = proof.probed();
+        for (int broker : brokers) {
+            long from = cleaned.getOrDefault(broker, probed.from());
+            if (from < probed.to()) {
+                awaitedBroker = broker;
+                return context.scans()
+                        .probe(broker, id.at(), new Range(from, probed.to()))
+                        .thenCompose(offset -> {
+                            cleaned.put(broker, offset);
+                            return offset < probed.to() ? completedFuture(false) : areClean(brokers, proof);
+                        });
+            }
+        }
+        awaitedBroker = -1;
+        return completedFuture(true);
+    }
+
+    private CompletableFuture<TargetScans.Digest> check(Proof proof) {
+        return digest(proof.records()).thenApply(digest -> {
+            if (digest.value() != proof.digest()) {
+                throw new Halt(StatusCode.PUSH_DIFFERS.of(
+                        proof.records().to(),
+                        "while its cleaner ran, it has lost or changed the last record of a key below that offset"));
+            }
+            return digest;
+        });
+    }
+
+    /** The tombstones from before the push, and those that an earlier sweep has seen, have begun to expire. */
+    private CompletableFuture<TargetScans.Digest> digest(Range range) {
+        long tombstoneOffset = Math.max(store.stored().origin().startOffset(), stored().sweptOffset());
+        SourceKey key = new SourceKey(id.topic(), push.target().topicId(), id.partition());
+        return context.scans().digest(key, range, tombstoneOffset, current);
+    }
+
+    /** The broker whose cleaner the partition waits for, or null. */
+    Integer awaitedBroker() {
+        return push.stage() == Push.Stage.SWEEPING && stored().pending() && awaitedBroker >= 0 ? awaitedBroker : null;
+    }
+}
