@@ -62,7 +62,7 @@ final class HandoverRun implements Steps<HandoverState> {
         this.groups = groups;
         this.isStandby = isStandby;
         this.pollMs = Math.max(
-                PushPeers.POLL_MS,
+                peers.pollMs(),
                 admitted.stream()
                                 .mapToLong(topic -> topic.push().partitions().size())
                                 .sum()
@@ -108,7 +108,7 @@ final class HandoverRun implements Steps<HandoverState> {
         return switch (state.step()) {
             case OBSERVE -> state.waitingFor().is(StatusCode.HANDOVER_NO_STATUS) ? 0 : pollMs;
             case REVERT -> state.waitingFor().is(StatusCode.HANDOVER_REOPENING) ? pollMs : 0;
-            case FINISH -> PushPeers.POLL_MS;
+            case FINISH -> peers.pollMs();
             default -> 0;
         };
     }

@@ -58,7 +58,9 @@ record PushPeers(
         Syncs syncs,
         Tails tails,
         RejoinGate rejoin) {
-    static final long POLL_MS = 200;
+    private static final long POLL_MS = 200;
+
+    private static final long BUFFER_POLL_MS = 20;
 
     /** How long a step of a command is retried. It covers an election on either cluster. */
     static final long RETRY_MS = 20_000;
@@ -72,6 +74,11 @@ record PushPeers(
 
     Flow flow() {
         return client.flow();
+    }
+
+    /** The applications of a move wait for each step, and its buffer has no other nodes to ask. */
+    long pollMs() {
+        return mirror.isBuffer() ? BUFFER_POLL_MS : POLL_MS;
     }
 
     TargetTopics topics() {
@@ -199,7 +206,7 @@ record PushPeers(
         return flow().iterate(
                         condition.getAsBoolean(),
                         met -> met || mirror.executor().elapsedMs() >= deadlineMs,
-                        unmet -> flow().delay(POLL_MS).thenApply(later -> condition.getAsBoolean()));
+                        unmet -> flow().delay(pollMs()).thenApply(later -> condition.getAsBoolean()));
     }
 
     /** For a push that no longer writes: waits until its leaders have released it, or their last writes must have landed. */

@@ -242,7 +242,8 @@ final class PushStages {
                             }
                             return target.alter(topic.name(), changes.apply(configs), false);
                         }))
-                .thenCompose(altered -> peers.flow().delay(CONFIG_DELAY_MS))
+                // After a move's handover, nothing writes before the applications have restarted.
+                .thenCompose(altered -> peers.flow().delay(peers.mirror().isBuffer() && topic.push().stage().isReadOnly() ? peers.pollMs() : CONFIG_DELAY_MS))
                 .thenCompose(later -> Tasks.all(found.brokers().stream()
                         .map(broker -> target.configs(topic.name(), broker))
                         .toList()))

@@ -32,6 +32,9 @@ final class ChunkEncoder {
     /** Larger compressed batches are not worth compressing again. */
     private static final int RECOMPRESSED_BYTES_MAX = 128 << 10;
 
+    /** Compressing so many bytes again costs about as much as a request, or as waiting a millisecond for its response. */
+    private static final int RECOMPRESSED_BYTES_PER_MS = 4 << 10;
+
     /** A partition with many holes is slow, and must not keep the window from the others. */
     private static final int REQUESTS_MAX = 32;
 
@@ -65,6 +68,7 @@ final class ChunkEncoder {
     private long offset;
 
     private long requests;
+    private long recompressedBytes = RECOMPRESSED_BYTES_MAX;
 
     ChunkEncoder(Supplier<ByteBuffer> slabs) {
         this.slabs = slabs;
@@ -114,6 +118,11 @@ final class ChunkEncoder {
         return new Chunk(List.copyOf(writes), slab, offset < batches.nextOffset());
     }
 
+    /** On a short link, only small compressed batches are merged. */
+    void adaptTo(long roundTripMs) {
+        recompressedBytes = Math.min(RECOMPRESSED_BYTES_MAX, RECOMPRESSED_BYTES_PER_MS * (roundTripMs + 1));
+    }
+
     private ByteBuffer input(int size) {
         if (size < SLAB_BYTES_MIN || size > SLAB_BYTES) {
             return ByteBuffer.allocate(size);
@@ -136,7 +145,7 @@ final class ChunkEncoder {
         Codec codec = run.get(0).codec();
         boolean merges = codec == Codec.NONE
                 ? run.size() > 1
-                : run.size() > PushWriter.IN_FLIGHT_MAX && sizeOf(run) / run.size() < RECOMPRESSED_BYTES_MAX;
+                : run.size() > PushWriter.IN_FLIGHT_MAX && sizeOf(run) / run.size() < recompressedBytes;
         if (!merges && run.stream().allMatch(this::isPlain)) {
             for (BatchView batch : run) {
                 if (skipTo(batch.baseOffset())) {

@@ -1,4 +1,10 @@
 package io.kagami.mirror.push.leader;
+import io.kagami.log.NotLocalException;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.nio.ByteBuffer;
+
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -26,6 +32,10 @@ final class LogComparer {
     private static final int FETCH_BYTES_MIN = 256 << 10;
     private static final int STEPS_AT_ONCE = 8;
     private static final int LOCAL_READ_BYTES = 256 << 10;
+
+    /** Holds the local batches of a whole step, which are then read without a copy. */
+    private static final int ARENA_BYTES = FETCH_BYTES + 2 * LOCAL_READ_BYTES;
+
     private static final int LOOK_BACK_OFFSETS = 100;
     private static final int QUOTA_PAUSE_MAX_MS = 5_000;
 
@@ -38,6 +48,9 @@ final class LogComparer {
 
     /** Steps that wait for the bucket must not delay the others. */
     private final Flow.Gate bucketSteps;
+
+    /** Reader threads take from it. */
+    private final Queue<ByteBuffer> arenas = new ConcurrentLinkedQueue<>();
 
     /** Grows only while responses are fast, so that a slow link causes no timeouts. */
     private int fetchBytes = FETCH_BYTES_MIN;
@@ -83,7 +96,8 @@ final class LogComparer {
                 return completedFuture(Result.at(expired));
             }
             return context.scan(pair.id(), from, log -> {
-                        RecordComparison comparison = new RecordComparison(pair.rules(), local(log));
+                        ByteBuffer arena = arena(fetched.batches().remaining());
+RecordComparison comparison = new RecordComparison(pair.rules(), local(log, arena));
                         Batches target = Batches.of(
                                 fetched.batches(),
                                 next -> fetched.aborted(),
@@ -92,6 +106,9 @@ final class LogComparer {
                             throw new MalformedRecords("the target has responded with batches below offset " + from);
                         }
                         Result result = comparison.run(target, from, to);
+if (arena.isDirect()) {
+arenas.add(arena);
+}
                         return onlyOnTarget
                                 .apply(comparison.onlyOnTarget(), () -> hashAt(target, result.nextOffset() - 1))
                                 .thenApply(taken -> result);
@@ -176,14 +193,34 @@ final class LogComparer {
         });
     }
 
-    private static RecordComparison.Local local(LocalPushes.LeaderLog log) {
+    /** A small step reads into the heap. */
+    private ByteBuffer arena(int stepBytes) {
+        return stepBytes < LOCAL_READ_BYTES
+                ? ByteBuffer.allocate(0)
+                : Objects.requireNonNullElseGet(arenas.poll(), () -> ByteBuffer.allocateDirect(ARENA_BYTES)).clear();
+    }
+
+    private static ByteBuffer take(ByteBuffer arena, int size) {
+        if (size > arena.remaining()) {
+            return ByteBuffer.allocate(size);
+        }
+        int at = arena.position();
+        return arena.position(at + size).slice(at, size);
+    }
+
+    /** Gives up the buffers, when nothing is pushed any more. */
+    void trim() {
+        arenas.clear();
+    }
+
+    private static RecordComparison.Local local(LocalPushes.LeaderLog log, ByteBuffer arena) {
         return new RecordComparison.Local(
                 log.view().startOffset(),
                 log.lastStableOffset(),
                 log.view().compactedTo(),
                 log.view().removals().endOffset(),
                 log.view()::epochAt,
-                from -> Batches.await(log, from, LOCAL_READ_BYTES));
+                from -> NotLocalException.await(() -> Batches.read(log, from, LOCAL_READ_BYTES, size -> take(arena, size))));
     }
 
     /** Ends at the first difference. */

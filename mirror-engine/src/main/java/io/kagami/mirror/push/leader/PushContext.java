@@ -144,5 +144,6 @@ final class PushContext {
         connections.values().forEach(PushConnection::close);
         connections.clear();
         window.trim();
+        comparer.trim();
     }
 }

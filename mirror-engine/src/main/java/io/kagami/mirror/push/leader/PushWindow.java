@@ -49,6 +49,9 @@ final class PushWindow {
     private long held;
     private int reading;
 
+    /** Of the fastest request so far. */
+    private long roundTripMs = Integer.MAX_VALUE;
+
     PushWindow(MirrorContext mirror, FlightBudget broker) {
         this.mirror = mirror;
         this.broker = broker;
@@ -99,6 +102,7 @@ final class PushWindow {
 
     private void start(Turn turn, int bytes) {
         ChunkEncoder encoder = encoders.isEmpty() ? new ChunkEncoder(this::slab) : encoders.pop();
+        encoder.adaptTo(roundTripMs);
         reading++;
         mirror.onLoop(
                 CompletableFuture.supplyAsync(
@@ -147,6 +151,7 @@ final class PushWindow {
 
     /** A request has ended, with or without a response. */
     void onRoundTrip(long bytes, long elapsedMs) {
+        roundTripMs = Math.min(roundTripMs, elapsedMs);
         long timeoutMs = mirror.config().requestTimeoutMs();
         if (elapsedMs > timeoutMs / 4) {
             limit = Math.max(BYTES_MIN, limit / 2);
@@ -159,5 +164,6 @@ final class PushWindow {
     void trim() {
         encoders.clear();
         slabs.clear();
+        roundTripMs = Integer.MAX_VALUE;
     }
 }
