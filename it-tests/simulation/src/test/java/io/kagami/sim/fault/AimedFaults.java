@@ -1,4 +1,7 @@
 package io.kagami.sim.fault;
+import io.kagami.sim.source.Target;
+import io.kagami.sim.source.Source;
+
 
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 
@@ -29,6 +32,8 @@ public final class AimedFaults {
     private static final int LONG_MS = 14_000;
 
     private final TargetWorld world;
+private final Source cluster;
+private final Target target;
     private final SplittableRandom random;
     private final Applications admin;
 
@@ -36,7 +41,14 @@ public final class AimedFaults {
     private final Set<Object> claimed = new HashSet<>();
 
     public AimedFaults(TargetWorld world, SplittableRandom random) {
-        this.world = world;
+this(world, world.source, world.target, random);
+}
+
+/** @param cluster takes the place of the source */
+public AimedFaults(TargetWorld world, Source cluster, Target target, SplittableRandom random) {
+this.world = world;
+this.cluster = cluster;
+this.target = target;
         this.random = random;
         this.admin = new Applications(world.simulated);
     }
@@ -55,16 +67,16 @@ public final class AimedFaults {
     }
 
     public WriteFault elect(SourceLog log) {
-        return beside(log, () -> world.target.elect(log));
+        return beside(log, () -> target.elect(log));
     }
 
     public WriteFault killLeader(SourceLog log) {
-        return beside(world.source, () -> {
+        return beside(cluster, () -> {
             int id = log.leader;
-            world.source.nodes.get(id).stop();
-            world.source.logs(TOPIC).stream().filter(each -> each.leader == id).forEach(world.target::elect);
+            cluster.nodes.get(id).stop();
+            cluster.logs(TOPIC).stream().filter(each -> each.leader == id).forEach(target::elect);
             hold();
-            world.source.nodes.get(id).start();
+            cluster.nodes.get(id).start();
         });
     }
 
@@ -76,7 +88,15 @@ public final class AimedFaults {
         });
     }
 
-    public WriteFault stop(Node node) {
+    public WriteFault cutPower(Node node) {
+return beside(node, () -> {
+world.mirror.kill(node, true);
+hold();
+node.start();
+});
+}
+
+public WriteFault stop(Node node) {
         return beside(node, () -> {
             node.stop().join();
             node.start();
@@ -142,7 +162,7 @@ public final class AimedFaults {
     /** Runs the fault while the request is served, unless another fault has its subject. The request may outlast its sender. */
     public WriteFault beside(Object subject, Runnable fault) {
         if (claimed.add(subject)) {
-            world.simulated.scheduler().after(random.nextInt(world.target.replicationMsMax), () -> {
+            world.simulated.scheduler().after(random.nextInt(target.replicationMsMax), () -> {
                 fault.run();
                 claimed.remove(subject);
             });

@@ -146,7 +146,7 @@ final class Commands {
     MirrorResponse send(Order order) {
         sourceAudit.onOrder(order);
         Supplier<MirrorResponse> request = () -> note(
-                order, operator.command(order.command().api, order.request(MirrorWorld.MIRROR, "order-" + ++sent)));
+                order, operator.command(order.command().api, order.request(order.mirror(), "order-" + ++sent)));
         return switch (order.isDryRun() ? Command.CHECK : order.command()) {
             case DRAIN -> traffic.drain(request);
             case CONSISTENT -> cutOrders.watch(request);

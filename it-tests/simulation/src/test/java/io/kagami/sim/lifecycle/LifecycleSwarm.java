@@ -251,13 +251,23 @@ public final class LifecycleSwarm {
             if (brief) {
                 swarm.runBrief();
             } else {
-                swarm.run(new UserEvents(swarm.world, seed));
+                swarm.run(new UserEvents(swarm.world, seed), Optional.empty());
             }
             tally.add(seed, swarm.cutFacts());
         });
     }
 
-    private List<String> cutFacts() {
+    /** An ordinary seed, in which a second mirror pushes the topics to another cluster. */
+static long runRelayed(long seed, Consumer<Relays.Fact> facts) {
+return World.run(seed, simulated -> {
+Mix mix = Mix.draw(seed, simulated.scheduler().newRandom());
+simulated.describe(mix.toString());
+LifecycleSwarm swarm = new LifecycleSwarm(new LifecycleWorld(simulated, mix, outcome -> {}), false);
+swarm.run(new UserEvents(swarm.world, seed), Optional.of(new Relays(swarm.world, swarm.history, swarm.commands, swarm.remedies, facts)));
+});
+}
+
+private List<String> cutFacts() {
         List<String> facts = new ArrayList<>(commands.cutOrders.facts);
         if (world.cutAudit != null) {
             world.cutAudit.facts().forEach(fact -> facts.add(fact.name()));
@@ -328,7 +338,7 @@ public final class LifecycleSwarm {
         Health.awaitRecovery(world.simulated);
     }
 
-    private void run(UserEvents users) {
+    private void run(UserEvents users, Optional<Relays> relays) {
         Optional<Mistakes> mistakes = mix.mistakes()
                 ? Optional.of(new Mistakes(world, commands, faults, false, fate -> {}))
                 : Optional.empty();
@@ -345,7 +355,8 @@ public final class LifecycleSwarm {
                 startFaults(FAULTS_MS);
             }
             users.step();
-            step();
+relays.ifPresent(each -> each.step(topic, faultsRun));
+step();
             mistakes.ifPresent(Mistakes::step);
         }
         mistakes.ifPresent(Mistakes::end);
@@ -360,8 +371,8 @@ public final class LifecycleSwarm {
         commands.apply(Map.of(), false);
         for (String name : LifecycleWorld.TOPICS) {
             finish(name, Remedies.Goal.EITHER);
-            finish(
-                    name,
+relays.ifPresent(each -> each.check(name));
+finish(name,
                     world.role(name) == Role.WRITABLE || random.nextBoolean()
                             ? Remedies.Goal.MIRRORED
                             : Remedies.Goal.WRITABLE);
@@ -369,6 +380,7 @@ public final class LifecycleSwarm {
         faults.corruption().audit();
         mistakes.ifPresent(Mistakes::check);
         users.finish();
+relays.ifPresent(Relays::handOver);
         if (world.oldNode != null && world.isUpgraded()) {
             world.outcomes.accept(Outcome.UPGRADE);
         }

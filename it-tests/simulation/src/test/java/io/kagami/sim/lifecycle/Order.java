@@ -1,11 +1,13 @@
 package io.kagami.sim.lifecycle;
+import io.kagami.sim.mirror.MirrorWorld;
+
 
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import java.util.List;
 import java.util.stream.Stream;
 
 /** A command with its topics and further options. */
-record Order(Command command, List<String> topics, List<String> options, long timeoutMs) {
+record Order(Command command, List<String> topics, List<String> options, long timeoutMs, String mirror) {
     /** Covers the 30 seconds for which a drain watches the source's writers, and a push waits for late writes. */
     static final long TIMEOUT_MS = 50_000;
 
@@ -16,7 +18,16 @@ record Order(Command command, List<String> topics, List<String> options, long ti
 
     private static final String DRY_RUN = "dry-run";
 
-    static Order of(Command command, String topic, String... options) {
+    /** For the mirror of the source. */
+Order(Command command, List<String> topics, List<String> options, long timeoutMs) {
+this(command, topics, options, timeoutMs, MirrorWorld.MIRROR);
+}
+
+Order naming(String other) {
+return new Order(command, topics, options, timeoutMs, other);
+}
+
+static Order of(Command command, String topic, String... options) {
         return new Order(command, List.of(topic), List.of(options), TIMEOUT_MS);
     }
 
@@ -24,12 +35,11 @@ record Order(Command command, List<String> topics, List<String> options, long ti
         return new Order(
                 command,
                 topics,
-                Stream.concat(options.stream(), Stream.of(option)).distinct().toList(),
-                timeoutMs);
+                Stream.concat(options.stream(), Stream.of(option)).distinct().toList(), timeoutMs, mirror);
     }
 
     Order on(String topic) {
-        return new Order(command, List.of(topic), options, timeoutMs);
+        return new Order(command, List.of(topic), options, timeoutMs, mirror);
     }
 
     /** A recover has a dry run only for these two options. */
@@ -47,9 +57,7 @@ record Order(Command command, List<String> topics, List<String> options, long ti
         return options.contains(DRY_RUN);
     }
 
-    MirrorTopicsRequest request(String mirror, String operationId) {
-        return new MirrorTopicsRequest(
-                        mirror,
+    MirrorTopicsRequest request(String named, String operationId) { return new MirrorTopicsRequest(named,
                         topics,
                         List.of(),
                         Stream.concat(Stream.ofNullable(command.option), options.stream())

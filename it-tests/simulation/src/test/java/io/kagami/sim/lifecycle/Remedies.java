@@ -1,4 +1,6 @@
 package io.kagami.sim.lifecycle;
+import io.kagami.protocol.status.StatusCode;
+
 
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
@@ -102,7 +104,7 @@ final class Remedies {
     /** The operator repeats a recreate that has failed, as the guide says. */
     private boolean isRecreating(String topic) {
         Push push = world.mirror.topic(topic).push();
-        return push != null && push.memory().recreation() != null;
+        return push != null && !push.mirror().equals(Relays.MIRROR) && push.memory().recreation() != null;
     }
 
     private boolean isAtRest(String topic) {
@@ -155,8 +157,7 @@ final class Remedies {
                 .flatMap(advice ->
                         advice == Advice.DELETE_TOPIC ? Optional.of(deleteTopic(topic)) : advice.order(refused, topic));
         next.ifPresent(order -> world.outcomes.accept(Outcome.REMEDY));
-        return next;
-    }
+        return next.map(order -> order.naming(notice.is(StatusCode.TOPIC_PUSHED) ? notice.values().get("mirror") : refused.mirror())); }
 
     private Order deleteTopic(String topic) {
         history.onDeleted(topic);

@@ -15,7 +15,11 @@ enum Role {
     PUSHED,
     HANDING_OVER;
 
-    /** @param topic null if Kagami does not have it */
+    /**
+ * A push of the {@link Relays} changes nothing for the applications.
+ *
+ * @param topic null if Kagami does not have it
+ */
     static Role of(TopicImage topic) {
         if (topic == null) {
             return ABSENT;
@@ -25,7 +29,7 @@ enum Role {
         }
         return topic.role().isHandingOver()
                 ? HANDING_OVER
-                : topic.stopping() ? STOPPING : topic.role().isPushed() ? PUSHED : WRITABLE;
+                : topic.stopping() ? STOPPING : topic.role().isPushed() && !topic.role().isPushedBy(Relays.MIRROR) ? PUSHED : WRITABLE;
     }
 
     boolean followsSource() {

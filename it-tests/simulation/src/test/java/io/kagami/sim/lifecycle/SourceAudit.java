@@ -1,4 +1,6 @@
 package io.kagami.sim.lifecycle;
+import io.kagami.sim.mirror.MirrorWorld;
+
 
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.mirror.ReplicaLog;
@@ -45,7 +47,7 @@ final class SourceAudit {
     }
 
     void onOrder(Order order) {
-        if (!order.isDryRun()) {
+        if (!order.isDryRun() && order.mirror().equals(MirrorWorld.MIRROR)) {
             order.topics().stream().filter(ordered::containsKey).forEach(topic -> ordered.get(topic)
                     .add(order.command()));
             if (order.command() == Command.PUSH_OFF && order.options().contains("force")) {

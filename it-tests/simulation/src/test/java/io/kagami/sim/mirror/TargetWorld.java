@@ -1,4 +1,9 @@
 package io.kagami.sim.mirror;
+import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.Violation;
+import io.kagami.sim.client.RequestFailed;
+
+import java.util.function.Supplier;
 
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.Notice;
@@ -68,6 +73,24 @@ public abstract class TargetWorld {
             mirror.run(pauseMs);
         }
         return true;
+    }
+
+    /** Repeats a command until it succeeds. After a lost response, an ended push may already be gone. */
+    public void insist(Supplier<MirrorResponse> command) {
+        Violation.require(
+                poll(() -> {
+                    try {
+                        MirrorResponse response = command.get();
+                        simulated.note("operator", response.toString());
+                        return Operator.errorOf(response) == 0
+                                || codes(response).contains(StatusCode.NOT_PUSHED);
+                    } catch (RequestFailed e) {
+                        simulated.note("operator", e.getMessage());
+                        return false;
+                    }
+                }),
+                Invariant.PROGRESS,
+                () -> "A command keeps failing");
     }
 
     public static List<StatusCode> codes(MirrorResponse response) {

@@ -77,20 +77,10 @@ final class PushFaults {
     }
 
     private WriteFault onRequest(ApiMessage request) {
-        int written = -1;
-        if (request instanceof ProduceRequestData produce) {
-            written =
-                    produce.topicData().iterator().next().partitionData().get(0).index();
-        } else if (request instanceof WriteTxnMarkersRequestData markers
-                && markers.markers().get(0).topics().get(0).name().equals(TOPIC)) {
-            written =
-                    markers.markers().get(0).topics().get(0).partitionIndexes().get(0);
-        }
-        boolean writes = world.target.find(TOPIC, written) != null;
+        int written = writtenPartition(request);
+boolean writes = world.target.find(TOPIC, written) != null;
         boolean handsOver = inHandover
-                && (request instanceof OffsetCommitRequestData
-                        || request instanceof IncrementalAlterConfigsRequestData
-                        || request instanceof DescribeGroupsRequestData);
+                && handsOver(request);
         if (armed.isEmpty() || !(writes || handsOver) || random.nextInt(handsOver ? 2 : 4) > 0) {
             return WriteFault.NONE;
         }
@@ -103,7 +93,25 @@ final class PushFaults {
         return writes || fault == WriteFault.NONE ? fault : WriteFault.LOST_RESPONSE;
     }
 
-    private WriteFault startHazard() {
+    /** Returns -1 unless the request appends to the topic. */
+static int writtenPartition(ApiMessage request) {
+int written = -1;
+        if (request instanceof ProduceRequestData produce) {
+            written =
+                    produce.topicData().iterator().next().partitionData().get(0).index();
+        } else if (request instanceof WriteTxnMarkersRequestData markers
+                && markers.markers().get(0).topics().get(0).name().equals(TOPIC)) {
+            written =
+                    markers.markers().get(0).topics().get(0).partitionIndexes().get(0);
+        }
+        return written;
+}
+
+static boolean handsOver(ApiMessage request) {
+return request instanceof OffsetCommitRequestData || request instanceof IncrementalAlterConfigsRequestData || request instanceof DescribeGroupsRequestData;
+}
+
+private WriteFault startHazard() {
         SourceLog log = world.log(partition);
         if (mix.hazard() == Mix.Hazard.VERY_LATE_WRITE) {
             expectVeryLateWrites();

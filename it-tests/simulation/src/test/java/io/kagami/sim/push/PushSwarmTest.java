@@ -18,4 +18,10 @@ class PushSwarmTest {
     void aPushIsIdenticalOrFails() {
         Seeds.explore(SEEDS, SEEDS_MAX, Outcome.class, PushSwarm::run);
     }
+
+@Test
+@Tag("full")
+void aRelayIsIdenticalOrFails() {
+Seeds.explore(SEEDS, SEEDS_MAX, RelaySwarm.Outcome.class, RelaySwarm::run);
+}
 }

@@ -267,24 +267,6 @@ final class PushWorld extends TargetWorld {
         Violation.require(difference.isEmpty(), Invariant.IDENTICAL_PUSH, difference::get);
     }
 
-    /** Repeats a command until it succeeds. After a lost response, an ended push may already be gone. */
-    void insist(Supplier<MirrorResponse> command) {
-        Violation.require(
-                poll(() -> {
-                    try {
-                        MirrorResponse response = command.get();
-                        simulated.note("operator", response.toString());
-                        return Operator.errorOf(response) == 0
-                                || codes(response).contains(StatusCode.NOT_PUSHED);
-                    } catch (RequestFailed e) {
-                        simulated.note("operator", e.getMessage());
-                        return false;
-                    }
-                }),
-                Invariant.PROGRESS,
-                () -> "A command keeps failing");
-    }
-
     void handOver() {
         ok(operator.handOver(TOPIC, HANDOVER_MS));
         requireHandedOver();

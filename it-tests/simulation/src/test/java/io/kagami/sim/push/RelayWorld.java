@@ -35,10 +35,9 @@ final class RelayWorld extends TargetWorld {
     /** Of the mirror that pushes to the new one. */
     final Operator to;
 
-    private RelayWorld(World simulated, int nodes, Map<String, String> settings) {
+    RelayWorld(World simulated, int nodes, Map<String, String> settings) {
         super(simulated, nodes, settings);
-        this.next = new Source(simulated, 3);
-        next.clusterId = "next-cluster";
+        this.next = source.newCluster("next-cluster");
         next.holes = 0;
         this.nextTarget = new Target(next);
         this.from = mirror.operator;
@@ -123,8 +122,12 @@ final class RelayWorld extends TargetWorld {
 
     /** Of the first partition, or -1. */
     long offsetOnNext() {
-        GroupPosition commit =
-                next.groups.committed.getOrDefault(GROUP, Map.of()).get(new PartitionName(TOPIC, 0));
-        return commit == null ? -1 : commit.offset();
-    }
+return offset(next, GROUP, 0);
+}
+
+/** Returns -1 if the group has none. */
+static long offset(Source cluster, String group, int partition) {
+GroupPosition commit = cluster.groups.committed.getOrDefault(group, Map.of()).get(new PartitionName(TOPIC, partition));
+return commit == null ? -1 : commit.offset();
+}
 }
