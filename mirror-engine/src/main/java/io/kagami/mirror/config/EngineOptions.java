@@ -48,7 +48,12 @@ public record EngineOptions(
         require(frameBytesMax >= 1024 * 1024, "mirror.fetch.hard.max.bytes must be at least 1 MiB");
     }
 
-    /** These options, with the dynamic ones taken from {@code live}. */
+    /** The limit on the bytes in flight. A buffer can overflow by that much, so it keeps them to a quarter of its size. */
+public long fetchedBytesMax() {
+return bufferBytes == 0 ? inFlightBytesMax : Math.min(inFlightBytesMax, Math.max(1 << 16, bufferBytes / 4));
+}
+
+/** These options, with the dynamic ones taken from {@code live}. */
     public EngineOptions with(EngineOptions live) {
         return new EngineOptions(
                 live.refreshIntervalMs,

@@ -108,7 +108,7 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
         this.registry = registry;
         this.group = Transports.newGroup(FetchPipeline.ioThreads(), "mirror-io");
         this.frameBytesMax = options.frameBytesMax();
-        this.budget = new FlightBudget(options.inFlightBytesMax(), options.bytesPerSecond());
+        this.budget = new FlightBudget(options.fetchedBytesMax(), options.bytesPerSecond());
     }
 
     @Override

@@ -1,4 +1,13 @@
 package io.kagami.sim.cut;
+import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import java.util.stream.Collectors;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.sim.source.SourceLog;
+import java.util.Optional;
+import io.kagami.sim.client.ReadCommitted;
+
+import io.kagami.sim.source.Source;
+import org.apache.kafka.common.record.internal.Record;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
@@ -174,6 +183,45 @@ class ConsistentFailoverTest {
     }
 
     @Test
+void aRelaySendsNothingBeyondTheCutAndItsTargetGetsTheCutsState() {
+simulate(() -> {
+Source next = world.source.newCluster("next-cluster");
+new Target(next).allowAll();
+Operator relay = new Operator(world.world, "next", world.auditor);
+world.configs.put("failover.mode", "consistent");
+startWithCut();
+Operator.ok(relay.create(Map.of("bootstrap.servers", next.bootstrapServers())));
+Operator.ok(relay.push(ALL));
+world.await("pushed results", () -> next.log(Pipelines.OUTPUT, 0).end > 10);
+List<Source.Topic> created = List.copyOf(next.topics.values());
+tangle(2);
+world.await("an open transaction", () -> world.source.log(Pipelines.OUTPUT, 0).firstUnstable < Long.MAX_VALUE);
+world.source.stopAll();
+pipelines.pause();
+
+Operator.ok(world.operator.stop(ALL));
+assertReachedCut();
+assertUntangled();
+List<String> groups = List.of(Pipelines.ROUTER, Pipelines.COUNTER, Pipelines.COPIER);
+Map<TopicPartition, Snapshot> atCut = new HashMap<>();
+Stream.concat(Pipelines.PARTITIONS.stream(), Stream.of(SHARED, LAGGING)).forEach(partition -> atCut.put(partition, Snapshot.ofRequests(world.applications, partition, groups)));
+Operator.ok(relay.handOver(ALL, 60_000));
+
+assertThat(next.topics.values()).containsExactlyElementsOf(created);
+atCut.forEach((partition, judged) -> {
+List<Record> visible = ReadCommitted.visible(next.log(partition.topic(), partition.partition()).history.values().stream().map(SourceLog.Batch::decode).toList());
+assertThat(contents(visible)).as("%s", partition).containsAllEntriesOf(contents(judged.visible()));
+assertThat(visible).allMatch(record -> partition.topic().equals(Pipelines.CHANGELOG) || contents(judged.visible()).containsKey(record.offset()));
+judged.offsets().forEach((group, offset) -> assertThat(Optional.ofNullable(next.groups.committed.getOrDefault(group, Map.of()).get(new PartitionName(partition.topic(), partition.partition()))).map(GroupPosition::offset).orElse(-1L)).isEqualTo(offset));
+});
+});
+}
+
+private static Map<Long, SimpleRecord> contents(List<Record> records) {
+return records.stream().collect(Collectors.toMap(Record::offset, SimpleRecord::new));
+}
+
+@Test
     void aRecoveryOfOneTopicReachesTheCutAndNamesTheOthers() {
         simulate(() -> {
             Map<String, String> settings = SimBucket.settings(2_000, 600_000);

@@ -82,8 +82,9 @@ return Mix.pick(world.random, WRITE_FAULTS);
 
 private void follow(String topic) {
 if (isRelayed(topic)) {
-relayed.add(topic);
+if (relayed.add(topic)) {
 facts.accept(Fact.RELAY);
+}
 } else if (relayed.remove(topic) && isPushed(topic)) {
 facts.accept(Fact.STOPPED_RELAY);
 }
@@ -115,6 +116,8 @@ world.attempt(() -> {
 create();
 commands.send(order(log == null || world.random.nextBoolean() ? Command.PUSH : Command.RECREATE, topic));
 });
+} else if (isRelayed(topic) && commands.areIdle() && world.random.nextInt(4) == 0) {
+give(world.random.nextBoolean() ? Command.START : Command.HANDOVER, topic);
 } else if (world.random.nextInt(isPushed(topic) ? 2 : 5) == 0) {
 give(Mix.pick(world.random, COMMANDS), topic);
 }

@@ -98,8 +98,7 @@ return WriteFault.NONE;
 }
 
 private void checkBuffer() {
-Node node = world.simulated.nodes().get(0);
-long bytes = !node.ready() ? 0 : node.partitions().all().stream().filter(log -> log.topic().startsWith("t") && log.readable()).mapToLong(log -> log.view().sizeInBytes()).sum();
+long bytes = world.bufferedBytes();
 require(bytes <= BUFFERED_BYTES_MAX, Invariant.BOUNDED_BUFFER, () -> "The logs have " + bytes + " bytes");
 }
 

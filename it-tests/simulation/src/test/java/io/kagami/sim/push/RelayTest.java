@@ -1,4 +1,7 @@
 package io.kagami.sim.push;
+import java.util.stream.IntStream;
+import io.kagami.sim.source.SourceLog;
+
 
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
@@ -121,4 +124,24 @@ class RelayTest {
             assertThat(world.mirror.topic(TOPIC).role().isPushed()).isFalse();
         });
     }
+
+@Test
+void aTopicThatNothingPushesLeavesABufferToTheOthers() {
+simulate(1, Map.of("mirror.buffer.bytes", "300000"), world -> {
+for (int topic = 0; topic < 12; topic++) {
+SourceLog log = world.source.create("t-unpushed" + topic, 1).partitions.get(0);
+log.appendTransactional(901);
+IntStream.range(0, 40).forEach(batch -> log.appendLarge(10_000));
+}
+world.startMirrors();
+world.mirror.run(10_000);
+assertThat(world.bufferedBytes()).isBetween(75_000L, 200_000L);
+world.write();
+
+ok(world.to.push(TOPIC));
+
+world.awaitRelayed();
+assertThat(world.bufferedBytes()).isLessThan(300_000);
+});
+}
 }

@@ -1,4 +1,5 @@
 package io.kagami.sim.push;
+import io.kagami.sim.world.Node;
 
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -99,7 +100,13 @@ final class RelayWorld extends TargetWorld {
         assertIdentical();
     }
 
-    static List<Long> ends(Source cluster) {
+    /** Of all topics but the internal ones on a single node; 0 while it is down. */
+long bufferedBytes() {
+Node node = simulated.nodes().get(0);
+return !node.ready() ? 0 : node.partitions().all().stream().filter(log -> !log.topic().startsWith("__") && log.readable()).mapToLong(log -> log.view().sizeInBytes()).sum();
+}
+
+static List<Long> ends(Source cluster) {
         return cluster.topics.containsKey(TOPIC)
                 ? cluster.logs(TOPIC).stream().map(log -> log.end).toList()
                 : List.of();
@@ -120,7 +127,12 @@ final class RelayWorld extends TargetWorld {
                 .tailMap(log.start);
     }
 
-    /** Of the first partition, or -1. */
+    /** Of the first partition, with the records below its log start offset. */
+Map<Long, SimpleRecord> everVisible(Source cluster) {
+return PushAudit.visible(cluster.log(TOPIC, 0).history.values().stream().map(SourceLog.Batch::decode).toList());
+}
+
+/** Of the first partition, or -1. */
     long offsetOnNext() {
 return offset(next, GROUP, 0);
 }

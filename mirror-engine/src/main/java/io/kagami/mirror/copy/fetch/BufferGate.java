@@ -1,4 +1,6 @@
 package io.kagami.mirror.copy.fetch;
+import io.kagami.mirror.ports.LocalPushes;
+
 
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.loop.MirrorExecutor;
@@ -10,21 +12,26 @@ import java.util.Map;
 
 /**
  * Keeps the logs of a buffer within {@code mirror.buffer.bytes}, apart from the responses in flight. A partition may have half of the free space,
- * and a topic twice that space, so one whose push is stuck leaves room for the others. Used on the mirror's loop only.
+ * and a topic twice that space, so one whose push is stuck leaves room for the others. The logs that nothing pushes share a quarter of the buffer.
+ * Used on the mirror's loop only.
  */
 final class BufferGate {
     private static final long CHECK_MS = 20;
     private static final int PARTITIONS_PER_MS = 20;
 
-    /** The logs that are too small to be dropped take at most the buffer divided by this. */
+    /** The logs that are too small to be dropped take at most the buffer divided by this, and so do those that nothing pushes. */
     private static final int IDLE_DIVISOR = 4;
 
     private static final int PARTITIONS_MIN = 4;
+
+/** A fast source gets a check whenever it has sent the buffer divided by this. */
+private static final int UNCHECKED_DIVISOR = 16;
 
     private final LeaderContext mirror;
     private final Collection<PartitionFetch> parts;
     private final FetcherPool fetchers;
     private MirrorExecutor.Cancel timer;
+private long uncheckedBytes;
 
     /** @param parts a live view */
     BufferGate(LeaderContext mirror, Collection<PartitionFetch> parts, FetcherPool fetchers) {
@@ -33,7 +40,15 @@ final class BufferGate {
         this.fetchers = fetchers;
     }
 
-    /** A log has grown, or a partition was added. */
+    void onAppended(int bytes) {
+uncheckedBytes += bytes;
+if (timer != null && uncheckedBytes >= mirror.options().bufferBytes() / UNCHECKED_DIVISOR) {
+timer.cancel();
+timer = mirror.executor().after(0, this::check);
+}
+checkSoon();
+}
+
     void checkSoon() {
         if (timer == null && mirror.isBuffer()) {
             timer = mirror.executor().after(Math.max(CHECK_MS, parts.size() / PARTITIONS_PER_MS), this::check);
@@ -41,7 +56,8 @@ final class BufferGate {
     }
 
     private void check() {
-        timer = null;
+timer = null;
+uncheckedBytes = 0;
         Map<PartitionFetch, Position> logs = new LinkedHashMap<>();
         Map<String, Long> topics = new HashMap<>();
         for (PartitionFetch part : parts) {
@@ -54,11 +70,23 @@ final class BufferGate {
         long free =
                 bytesMax - topics.values().stream().mapToLong(Long::longValue).sum();
         mirror.buffer().dropFrom(bytesMax / IDLE_DIVISOR / Math.max(PARTITIONS_MIN, parts.size()));
-        logs.forEach((part, log) -> {
-            boolean full = log.sizeInBytes() >= free / 2 || topics.get(part.id().topic()) >= 2 * free;
-            setWaiting(part, full && part.isWanted() && !mustContinue(part, log));
-        });
-    }
+        Map<PartitionFetch, Position> unpushed = new HashMap<>(logs);
+unpushed.keySet().removeIf(this::isPushed);
+boolean unpushedFull = unpushed.values().stream().mapToLong(Position::sizeInBytes).sum() >= bytesMax / IDLE_DIVISOR;
+logs.forEach((part, log) -> {
+boolean full = log.sizeInBytes() >= free / 2 || topics.get(part.id().topic()) >= 2 * free;
+boolean waits = unpushed.containsKey(part) ? full || unpushedFull : full && !mustContinue(part, log);
+setWaiting(part, waits && part.isWanted());
+});
+}
+
+/** False before the push, and while it is paused or has failed. */
+private boolean isPushed(PartitionFetch part) {
+int number = part.id().partition();
+return mirror.pushes().find(part.id().topic()).map(LocalPushes.PushedTopic::push)
+.filter(push -> push.isActive() && !push.paused() && number < push.partitions().size() && push.partitions().get(number).failure() == null)
+.isPresent();
+}
 
     /** Nothing of a log that begins with an open transaction can be pushed before its marker is fetched. */
     private boolean mustContinue(PartitionFetch part, Position log) {

@@ -332,7 +332,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
                     part.onAppended(bytes, outcome.position().endOffset());
                     mirror.meters().appended(part.id().topic(), bytes, walk.records(), walk.batches());
                     part.owner().appended();
-                    gate.checkSoon();
+                    gate.onAppended(bytes);
                     starts.follow(part);
                 }
                 case STALE -> {
