@@ -49,11 +49,11 @@ public record EngineOptions(
     }
 
     /** The limit on the bytes in flight. A buffer can overflow by that much, so it keeps them to a quarter of its size. */
-public long fetchedBytesMax() {
-return bufferBytes == 0 ? inFlightBytesMax : Math.min(inFlightBytesMax, Math.max(1 << 16, bufferBytes / 4));
-}
+    public long fetchedBytesMax() {
+        return bufferBytes == 0 ? inFlightBytesMax : Math.min(inFlightBytesMax, Math.max(1 << 16, bufferBytes / 4));
+    }
 
-/** These options, with the dynamic ones taken from {@code live}. */
+    /** These options, with the dynamic ones taken from {@code live}. */
     public EngineOptions with(EngineOptions live) {
         return new EngineOptions(
                 live.refreshIntervalMs,

@@ -199,4 +199,48 @@ class PushRulesTest {
                         .copyBack())
                 .isEqualTo(copy.restored(stopId, 90));
     }
+
+    /** Makes the topic one that "source" mirrors and "m" pushes. */
+    private void relay() {
+        Push push = topic().push();
+        cluster.apply(to(Stage.OFF, TERM));
+        cluster.apply(new MirrorRecord.MirrorCreated("source", Map.of()));
+        assertThat(cluster.apply(new MirrorRecord.TopicAdopted(ID, "source", ID, Set.of())))
+                .isEmpty();
+        long index = topic().push() == null ? 0 : topic().push().index();
+        Push own = new Push("source", 0, index, Stage.PREPARING, false, push.target(), push.partitions());
+        assertThat(cluster.apply(new PushRecord.Started(ID, TERM, own))).isPresent();
+        assertThat(cluster.apply(new PushRecord.Started(
+                        ID, TERM, new Push("m", 0, index, Stage.PREPARING, false, push.target(), push.partitions()))))
+                .isEmpty();
+        cluster.apply(to(Stage.PUSHING, TERM));
+    }
+
+    @Test
+    void onlyItsMirrorGrowsARelayedTopicAndThePushThenPreparesAgain() {
+        relay();
+        PushProgress first = progress();
+        PushRecord earlier = to(Stage.CLOSED, TERM);
+
+        assertThat(cluster.apply(new TopicRecord.TopicGrown(ID, 1, List.of(0), false)))
+                .isPresent();
+        assertThat(cluster.apply(new TopicRecord.TopicGrown(ID, 1, List.of(0), true)))
+                .isEmpty();
+
+        assertThat(topic().push().partitions()).containsExactly(first, PushProgress.NEW);
+        assertThat(topic().push().stage()).isEqualTo(Stage.PREPARING);
+        assertThat(cluster.apply(earlier)).isPresent();
+    }
+
+    @Test
+    void aRelayedTopicIsStoppingUntilItsPartitionsAreReleased() {
+        relay();
+        Push push = topic().push();
+
+        cluster.apply(new MirrorRecord.DesiredSet("source", List.of("t"), Desired.STOPPED, Set.of()));
+
+        assertThat(topic().role().isRelayed()).isTrue();
+        assertThat(topic().role().isStopping()).isTrue();
+        assertThat(topic().push()).isEqualTo(push);
+    }
 }

@@ -1,18 +1,11 @@
 package io.kagami.sim.cut;
-import io.kagami.mirror.sync.offsets.core.GroupPosition;
-import java.util.stream.Collectors;
-import io.kagami.mirror.core.PartitionName;
-import io.kagami.sim.source.SourceLog;
-import java.util.Optional;
-import io.kagami.sim.client.ReadCommitted;
-
-import io.kagami.sim.source.Source;
-import org.apache.kafka.common.record.internal.Record;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.CutStatus;
@@ -20,9 +13,12 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.bucket.Recovered;
 import io.kagami.sim.bucket.SimBucket;
+import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.mirror.TargetWorld;
+import io.kagami.sim.source.Source;
+import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.source.TransactionalId;
 import io.kagami.sim.source.Transactions;
@@ -30,12 +26,15 @@ import io.kagami.sim.world.Node;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Tag;
@@ -183,45 +182,59 @@ class ConsistentFailoverTest {
     }
 
     @Test
-void aRelaySendsNothingBeyondTheCutAndItsTargetGetsTheCutsState() {
-simulate(() -> {
-Source next = world.source.newCluster("next-cluster");
-new Target(next).allowAll();
-Operator relay = new Operator(world.world, "next", world.auditor);
-world.configs.put("failover.mode", "consistent");
-startWithCut();
-Operator.ok(relay.create(Map.of("bootstrap.servers", next.bootstrapServers())));
-Operator.ok(relay.push(ALL));
-world.await("pushed results", () -> next.log(Pipelines.OUTPUT, 0).end > 10);
-List<Source.Topic> created = List.copyOf(next.topics.values());
-tangle(2);
-world.await("an open transaction", () -> world.source.log(Pipelines.OUTPUT, 0).firstUnstable < Long.MAX_VALUE);
-world.source.stopAll();
-pipelines.pause();
+    void aRelaySendsNothingBeyondTheCutAndItsTargetGetsTheCutsState() {
+        simulate(() -> {
+            Source next = world.source.newCluster("next-cluster");
+            new Target(next).allowAll();
+            Operator relay = new Operator(world.world, "next", world.auditor);
+            world.configs.put("failover.mode", "consistent");
+            startWithCut();
+            Operator.ok(relay.create(Map.of("bootstrap.servers", next.bootstrapServers())));
+            Operator.ok(relay.push(ALL));
+            world.await("pushed results", () -> next.log(Pipelines.OUTPUT, 0).end > 10);
+            List<Source.Topic> created = List.copyOf(next.topics.values());
+            tangle(2);
+            world.await(
+                    "an open transaction", () -> world.source.log(Pipelines.OUTPUT, 0).firstUnstable < Long.MAX_VALUE);
+            world.source.stopAll();
+            pipelines.pause();
 
-Operator.ok(world.operator.stop(ALL));
-assertReachedCut();
-assertUntangled();
-List<String> groups = List.of(Pipelines.ROUTER, Pipelines.COUNTER, Pipelines.COPIER);
-Map<TopicPartition, Snapshot> atCut = new HashMap<>();
-Stream.concat(Pipelines.PARTITIONS.stream(), Stream.of(SHARED, LAGGING)).forEach(partition -> atCut.put(partition, Snapshot.ofRequests(world.applications, partition, groups)));
-Operator.ok(relay.handOver(ALL, 60_000));
+            Operator.ok(world.operator.stop(ALL));
+            assertReachedCut();
+            assertUntangled();
+            List<String> groups = List.of(Pipelines.ROUTER, Pipelines.COUNTER, Pipelines.COPIER);
+            Map<TopicPartition, Snapshot> atCut = new HashMap<>();
+            Stream.concat(Pipelines.PARTITIONS.stream(), Stream.of(SHARED, LAGGING))
+                    .forEach(partition ->
+                            atCut.put(partition, Snapshot.ofRequests(world.applications, partition, groups)));
+            Operator.ok(relay.handOver(ALL, 60_000));
 
-assertThat(next.topics.values()).containsExactlyElementsOf(created);
-atCut.forEach((partition, judged) -> {
-List<Record> visible = ReadCommitted.visible(next.log(partition.topic(), partition.partition()).history.values().stream().map(SourceLog.Batch::decode).toList());
-assertThat(contents(visible)).as("%s", partition).containsAllEntriesOf(contents(judged.visible()));
-assertThat(visible).allMatch(record -> partition.topic().equals(Pipelines.CHANGELOG) || contents(judged.visible()).containsKey(record.offset()));
-judged.offsets().forEach((group, offset) -> assertThat(Optional.ofNullable(next.groups.committed.getOrDefault(group, Map.of()).get(new PartitionName(partition.topic(), partition.partition()))).map(GroupPosition::offset).orElse(-1L)).isEqualTo(offset));
-});
-});
-}
+            assertThat(next.topics.values()).containsExactlyElementsOf(created);
+            atCut.forEach((partition, judged) -> {
+                List<Record> visible = ReadCommitted.visible(
+                        next.log(partition.topic(), partition.partition()).history.values().stream()
+                                .map(SourceLog.Batch::decode)
+                                .toList());
+                assertThat(contents(visible)).as("%s", partition).containsAllEntriesOf(contents(judged.visible()));
+                assertThat(visible)
+                        .allMatch(record -> partition.topic().equals(Pipelines.CHANGELOG)
+                                || contents(judged.visible()).containsKey(record.offset()));
+                judged.offsets().forEach((group, offset) -> assertThat(Optional.ofNullable(next.groups
+                                        .committed
+                                        .getOrDefault(group, Map.of())
+                                        .get(new PartitionName(partition.topic(), partition.partition())))
+                                .map(GroupPosition::offset)
+                                .orElse(-1L))
+                        .isEqualTo(offset));
+            });
+        });
+    }
 
-private static Map<Long, SimpleRecord> contents(List<Record> records) {
-return records.stream().collect(Collectors.toMap(Record::offset, SimpleRecord::new));
-}
+    private static Map<Long, SimpleRecord> contents(List<Record> records) {
+        return records.stream().collect(Collectors.toMap(Record::offset, SimpleRecord::new));
+    }
 
-@Test
+    @Test
     void aRecoveryOfOneTopicReachesTheCutAndNamesTheOthers() {
         simulate(() -> {
             Map<String, String> settings = SimBucket.settings(2_000, 600_000);

@@ -1,7 +1,4 @@
 package io.kagami.sim.fault;
-import io.kagami.sim.source.Target;
-import io.kagami.sim.source.Source;
-
 
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 
@@ -12,7 +9,9 @@ import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.mirror.Applications;
 import io.kagami.sim.mirror.TargetWorld;
 import io.kagami.sim.net.Network;
+import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.source.Target;
 import io.kagami.sim.source.WriteFault;
 import io.kagami.sim.world.Node;
 import java.util.ArrayList;
@@ -32,8 +31,8 @@ public final class AimedFaults {
     private static final int LONG_MS = 14_000;
 
     private final TargetWorld world;
-private final Source cluster;
-private final Target target;
+    private final Source cluster;
+    private final Target target;
     private final SplittableRandom random;
     private final Applications admin;
 
@@ -41,14 +40,14 @@ private final Target target;
     private final Set<Object> claimed = new HashSet<>();
 
     public AimedFaults(TargetWorld world, SplittableRandom random) {
-this(world, world.source, world.target, random);
-}
+        this(world, world.source, world.target, random);
+    }
 
-/** @param cluster takes the place of the source */
-public AimedFaults(TargetWorld world, Source cluster, Target target, SplittableRandom random) {
-this.world = world;
-this.cluster = cluster;
-this.target = target;
+    /** @param cluster takes the place of the source */
+    public AimedFaults(TargetWorld world, Source cluster, Target target, SplittableRandom random) {
+        this.world = world;
+        this.cluster = cluster;
+        this.target = target;
         this.random = random;
         this.admin = new Applications(world.simulated);
     }
@@ -89,14 +88,14 @@ this.target = target;
     }
 
     public WriteFault cutPower(Node node) {
-return beside(node, () -> {
-world.mirror.kill(node, true);
-hold();
-node.start();
-});
-}
+        return beside(node, () -> {
+            world.mirror.kill(node, true);
+            hold();
+            node.start();
+        });
+    }
 
-public WriteFault stop(Node node) {
+    public WriteFault stop(Node node) {
         return beside(node, () -> {
             node.stop().join();
             node.start();

@@ -26,7 +26,8 @@ class AdviceTest {
             Remedy.EXCLUDE_OR_DELETE_GROUP,
             Remedy.FREE_GROUP_IDS,
             Remedy.FREE_COORDINATOR,
-            Remedy.FEWER_IDS,Remedy.DELETE_TRIAL_COMMITS,
+            Remedy.FEWER_IDS,
+            Remedy.DELETE_TRIAL_COMMITS,
             Remedy.CHOOSE_CREDENTIALS);
 
     /** They need a frozen cluster or a corrupt source, which these seeds do not have. */

@@ -145,8 +145,8 @@ final class Commands {
     /** For a command that changes topics. The operator stops the source's applications for a drain. */
     MirrorResponse send(Order order) {
         sourceAudit.onOrder(order);
-        Supplier<MirrorResponse> request = () -> note(
-                order, operator.command(order.command().api, order.request(order.mirror(), "order-" + ++sent)));
+        Supplier<MirrorResponse> request = () ->
+                note(order, operator.command(order.command().api, order.request(order.mirror(), "order-" + ++sent)));
         return switch (order.isDryRun() ? Command.CHECK : order.command()) {
             case DRAIN -> traffic.drain(request);
             case CONSISTENT -> cutOrders.watch(request);

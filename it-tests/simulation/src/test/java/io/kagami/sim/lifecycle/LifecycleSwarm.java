@@ -258,16 +258,18 @@ public final class LifecycleSwarm {
     }
 
     /** An ordinary seed, in which a second mirror pushes the topics to another cluster. */
-static long runRelayed(long seed, Consumer<Relays.Fact> facts) {
-return World.run(seed, simulated -> {
-Mix mix = Mix.draw(seed, simulated.scheduler().newRandom());
-simulated.describe(mix.toString());
-LifecycleSwarm swarm = new LifecycleSwarm(new LifecycleWorld(simulated, mix, outcome -> {}), false);
-swarm.run(new UserEvents(swarm.world, seed), Optional.of(new Relays(swarm.world, swarm.history, swarm.commands, swarm.remedies, facts)));
-});
-}
+    static long runRelayed(long seed, Consumer<Relays.Fact> facts) {
+        return World.run(seed, simulated -> {
+            Mix mix = Mix.draw(seed, simulated.scheduler().newRandom());
+            simulated.describe(mix.toString());
+            LifecycleSwarm swarm = new LifecycleSwarm(new LifecycleWorld(simulated, mix, outcome -> {}), false);
+            swarm.run(
+                    new UserEvents(swarm.world, seed),
+                    Optional.of(new Relays(swarm.world, swarm.history, swarm.commands, swarm.remedies, facts)));
+        });
+    }
 
-private List<String> cutFacts() {
+    private List<String> cutFacts() {
         List<String> facts = new ArrayList<>(commands.cutOrders.facts);
         if (world.cutAudit != null) {
             world.cutAudit.facts().forEach(fact -> facts.add(fact.name()));
@@ -355,8 +357,8 @@ private List<String> cutFacts() {
                 startFaults(FAULTS_MS);
             }
             users.step();
-relays.ifPresent(each -> each.step(topic, faultsRun));
-step();
+            relays.ifPresent(each -> each.step(topic, faultsRun));
+            step();
             mistakes.ifPresent(Mistakes::step);
         }
         mistakes.ifPresent(Mistakes::end);
@@ -371,8 +373,9 @@ step();
         commands.apply(Map.of(), false);
         for (String name : LifecycleWorld.TOPICS) {
             finish(name, Remedies.Goal.EITHER);
-relays.ifPresent(each -> each.check(name));
-finish(name,
+            relays.ifPresent(each -> each.check(name));
+            finish(
+                    name,
                     world.role(name) == Role.WRITABLE || random.nextBoolean()
                             ? Remedies.Goal.MIRRORED
                             : Remedies.Goal.WRITABLE);
@@ -380,7 +383,7 @@ finish(name,
         faults.corruption().audit();
         mistakes.ifPresent(Mistakes::check);
         users.finish();
-relays.ifPresent(Relays::handOver);
+        relays.ifPresent(Relays::handOver);
         if (world.oldNode != null && world.isUpgraded()) {
             world.outcomes.accept(Outcome.UPGRADE);
         }

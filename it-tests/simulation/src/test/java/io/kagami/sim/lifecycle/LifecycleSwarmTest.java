@@ -42,12 +42,12 @@ class LifecycleSwarmTest {
     }
 
     @Test
-@Tag("full")
-void relaysGiveTheTargetWhatKagamiKeeps() {
-Seeds.explore(SEEDS, SEEDS_MAX, Relays.Fact.class, LifecycleSwarm::runRelayed);
-}
+    @Tag("full")
+    void relaysGiveTheTargetWhatKagamiKeeps() {
+        Seeds.explore(SEEDS, SEEDS_MAX, Relays.Fact.class, LifecycleSwarm::runRelayed);
+    }
 
-@Test
+    @Test
     @Tag("full")
     void mistakesOnTheSourceDestroyNoLastCopy() {
         Seeds.explore(MISTAKE_SEEDS, SEEDS_MAX, LastCopyAudit.Fate.class, LifecycleSwarm::runMistakes);

@@ -175,11 +175,11 @@ final class LifecycleWorld {
 
     /** Returns -1 if the group has none. */
     long offsetOnSource(String group, TopicPartition partition) {
-return offsetOn(source, group, partition);
-}
+        return offsetOn(source, group, partition);
+    }
 
-static long offsetOn(Source cluster, String group, TopicPartition partition) {
-var commit = cluster.groups
+    static long offsetOn(Source cluster, String group, TopicPartition partition) {
+        var commit = cluster.groups
                 .committed
                 .getOrDefault(group, Map.of())
                 .get(new PartitionName(partition.topic(), partition.partition()));

@@ -1,8 +1,7 @@
 package io.kagami.sim.lifecycle;
-import io.kagami.sim.mirror.MirrorWorld;
-
 
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.sim.mirror.MirrorWorld;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -19,15 +18,15 @@ record Order(Command command, List<String> topics, List<String> options, long ti
     private static final String DRY_RUN = "dry-run";
 
     /** For the mirror of the source. */
-Order(Command command, List<String> topics, List<String> options, long timeoutMs) {
-this(command, topics, options, timeoutMs, MirrorWorld.MIRROR);
-}
+    Order(Command command, List<String> topics, List<String> options, long timeoutMs) {
+        this(command, topics, options, timeoutMs, MirrorWorld.MIRROR);
+    }
 
-Order naming(String other) {
-return new Order(command, topics, options, timeoutMs, other);
-}
+    Order naming(String other) {
+        return new Order(command, topics, options, timeoutMs, other);
+    }
 
-static Order of(Command command, String topic, String... options) {
+    static Order of(Command command, String topic, String... options) {
         return new Order(command, List.of(topic), List.of(options), TIMEOUT_MS);
     }
 
@@ -35,7 +34,9 @@ static Order of(Command command, String topic, String... options) {
         return new Order(
                 command,
                 topics,
-                Stream.concat(options.stream(), Stream.of(option)).distinct().toList(), timeoutMs, mirror);
+                Stream.concat(options.stream(), Stream.of(option)).distinct().toList(),
+                timeoutMs,
+                mirror);
     }
 
     Order on(String topic) {
@@ -57,7 +58,9 @@ static Order of(Command command, String topic, String... options) {
         return options.contains(DRY_RUN);
     }
 
-    MirrorTopicsRequest request(String named, String operationId) { return new MirrorTopicsRequest(named,
+    MirrorTopicsRequest request(String named, String operationId) {
+        return new MirrorTopicsRequest(
+                        named,
                         topics,
                         List.of(),
                         Stream.concat(Stream.ofNullable(command.option), options.stream())

@@ -1,6 +1,4 @@
 package io.kagami.sim.lifecycle;
-import io.kagami.protocol.status.StatusCode;
-
 
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
@@ -9,6 +7,7 @@ import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.mirror.ReplicaLog;
 import io.kagami.sim.source.SourceLog;
@@ -104,7 +103,9 @@ final class Remedies {
     /** The operator repeats a recreate that has failed, as the guide says. */
     private boolean isRecreating(String topic) {
         Push push = world.mirror.topic(topic).push();
-        return push != null && !push.mirror().equals(Relays.MIRROR) && push.memory().recreation() != null;
+        return push != null
+                && !push.mirror().equals(Relays.MIRROR)
+                && push.memory().recreation() != null;
     }
 
     private boolean isAtRest(String topic) {
@@ -157,7 +158,9 @@ final class Remedies {
                 .flatMap(advice ->
                         advice == Advice.DELETE_TOPIC ? Optional.of(deleteTopic(topic)) : advice.order(refused, topic));
         next.ifPresent(order -> world.outcomes.accept(Outcome.REMEDY));
-        return next.map(order -> order.naming(notice.is(StatusCode.TOPIC_PUSHED) ? notice.values().get("mirror") : refused.mirror())); }
+        return next.map(order -> order.naming(
+                notice.is(StatusCode.TOPIC_PUSHED) ? notice.values().get("mirror") : refused.mirror()));
+    }
 
     private Order deleteTopic(String topic) {
         history.onDeleted(topic);

@@ -16,10 +16,10 @@ enum Role {
     HANDING_OVER;
 
     /**
- * A push of the {@link Relays} changes nothing for the applications.
- *
- * @param topic null if Kagami does not have it
- */
+     * A push of the {@link Relays} changes nothing for the applications.
+     *
+     * @param topic null if Kagami does not have it
+     */
     static Role of(TopicImage topic) {
         if (topic == null) {
             return ABSENT;
@@ -29,7 +29,9 @@ enum Role {
         }
         return topic.role().isHandingOver()
                 ? HANDING_OVER
-                : topic.stopping() ? STOPPING : topic.role().isPushed() && !topic.role().isPushedBy(Relays.MIRROR) ? PUSHED : WRITABLE;
+                : topic.stopping()
+                        ? STOPPING
+                        : topic.role().isPushed() && !topic.role().isPushedBy(Relays.MIRROR) ? PUSHED : WRITABLE;
     }
 
     boolean followsSource() {

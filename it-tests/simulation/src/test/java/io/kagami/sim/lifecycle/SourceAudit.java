@@ -1,8 +1,7 @@
 package io.kagami.sim.lifecycle;
-import io.kagami.sim.mirror.MirrorWorld;
-
 
 import io.kagami.sim.client.ReadCommitted;
+import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.ReplicaLog;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.world.Invariant;

@@ -1,22 +1,21 @@
 package io.kagami.sim.mirror;
-import io.kagami.sim.world.Invariant;
-import io.kagami.sim.world.Violation;
-import io.kagami.sim.client.RequestFailed;
-
-import java.util.function.Supplier;
 
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.Target;
+import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.Violation;
 import io.kagami.sim.world.World;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /** A {@link MirrorWorld} whose source accepts writes, for the pushes and forwarded writes of one topic. */
 public abstract class TargetWorld {
@@ -77,20 +76,20 @@ public abstract class TargetWorld {
 
     /** Repeats a command until it succeeds. After a lost response, an ended push may already be gone. */
     public void insist(Supplier<MirrorResponse> command) {
-        Violation.require(
-                poll(() -> {
-                    try {
-                        MirrorResponse response = command.get();
-                        simulated.note("operator", response.toString());
-                        return Operator.errorOf(response) == 0
-                                || codes(response).contains(StatusCode.NOT_PUSHED);
-                    } catch (RequestFailed e) {
-                        simulated.note("operator", e.getMessage());
-                        return false;
-                    }
-                }),
-                Invariant.PROGRESS,
-                () -> "A command keeps failing");
+        BooleanSupplier succeeds = () -> {
+            try {
+                MirrorResponse response = command.get();
+                simulated.note("operator", response.toString());
+                return Operator.errorOf(response) == 0 || codes(response).contains(StatusCode.NOT_PUSHED);
+            } catch (RequestFailed e) {
+                simulated.note("operator", e.getMessage());
+                return false;
+            }
+        };
+        // After a power failure, one request can outlast the first poll.
+        if (!poll(succeeds)) {
+            Violation.require(poll(succeeds), Invariant.PROGRESS, () -> "A command keeps failing");
+        }
     }
 
     public static List<StatusCode> codes(MirrorResponse response) {

@@ -78,9 +78,8 @@ final class PushFaults {
 
     private WriteFault onRequest(ApiMessage request) {
         int written = writtenPartition(request);
-boolean writes = world.target.find(TOPIC, written) != null;
-        boolean handsOver = inHandover
-                && handsOver(request);
+        boolean writes = world.target.find(TOPIC, written) != null;
+        boolean handsOver = inHandover && handsOver(request);
         if (armed.isEmpty() || !(writes || handsOver) || random.nextInt(handsOver ? 2 : 4) > 0) {
             return WriteFault.NONE;
         }
@@ -94,8 +93,8 @@ boolean writes = world.target.find(TOPIC, written) != null;
     }
 
     /** Returns -1 unless the request appends to the topic. */
-static int writtenPartition(ApiMessage request) {
-int written = -1;
+    static int writtenPartition(ApiMessage request) {
+        int written = -1;
         if (request instanceof ProduceRequestData produce) {
             written =
                     produce.topicData().iterator().next().partitionData().get(0).index();
@@ -105,13 +104,15 @@ int written = -1;
                     markers.markers().get(0).topics().get(0).partitionIndexes().get(0);
         }
         return written;
-}
+    }
 
-static boolean handsOver(ApiMessage request) {
-return request instanceof OffsetCommitRequestData || request instanceof IncrementalAlterConfigsRequestData || request instanceof DescribeGroupsRequestData;
-}
+    static boolean handsOver(ApiMessage request) {
+        return request instanceof OffsetCommitRequestData
+                || request instanceof IncrementalAlterConfigsRequestData
+                || request instanceof DescribeGroupsRequestData;
+    }
 
-private WriteFault startHazard() {
+    private WriteFault startHazard() {
         SourceLog log = world.log(partition);
         if (mix.hazard() == Mix.Hazard.VERY_LATE_WRITE) {
             expectVeryLateWrites();

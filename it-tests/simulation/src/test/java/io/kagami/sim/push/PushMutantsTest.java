@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Each mutant drops one rule of the push. Without it, the same scenario passes in {@link PushTest} or {@link HandoverTest}. */
+/** Each mutant drops one rule of the push. Without it, the same scenario or seed passes in another test. */
 class PushMutantsTest extends MutantSuite {
     private static final List<Mutant> ALL = List.of(
             mutant(
@@ -48,7 +48,25 @@ class PushMutantsTest extends MutantSuite {
                     Mutant.edit(
                             "mirror/push/core/Push",
                             "return this == CLOSED || this == RESTORING || this == HANDED_OVER;",
-                            "return this == HANDED_OVER;")));
+                            "return this == HANDED_OVER;")),
+            ofBuffer(
+                    "a buffer's drops reach the target as deletions",
+                    Invariant.IDENTICAL_PUSH,
+                    Mutant.edit(
+                            "mirror/ports/LocalPushes",
+                            "Math.min(source.startOffset(), view.startOffset())",
+                            "view.startOffset()")),
+            ofBuffer(
+                    "a buffer raises the offsets of lagging groups",
+                    Invariant.COMPLETE_HANDOVER,
+                    Mutant.edit(
+                            "mirror/sync/offsets/core/GroupRules",
+                            "Math.min(startOffset, offset), highWatermark",
+                            "startOffset, highWatermark")),
+            ofBuffer(
+                    "a full buffer goes on fetching",
+                    Invariant.BOUNDED_BUFFER,
+                    Mutant.edit("mirror/RelayBuffer", "return !waiting.isEmpty() &&", "return waiting.isEmpty() &&")));
 
     PushMutantsTest() {
         super(ALL);
@@ -56,5 +74,10 @@ class PushMutantsTest extends MutantSuite {
 
     private static Mutant mutant(String name, Invariant expected, Consumer<PushWorld> scenario, Mutant.Edit... edits) {
         return new Mutant(name, Set.of(expected), seed -> PushWorld.run(seed, 1, scenario), List.of(edits));
+    }
+
+    /** Runs the seeds of the {@link RelaySwarm} that have a buffer. */
+    private static Mutant ofBuffer(String name, Invariant expected, Mutant.Edit edit) {
+        return new Mutant(name, Set.of(expected), seed -> RelaySwarm.run(3 * seed, outcome -> {}), List.of(edit));
     }
 }

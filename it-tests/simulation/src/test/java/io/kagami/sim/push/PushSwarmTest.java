@@ -14,14 +14,19 @@ class PushSwarmTest {
     }
 
     @Test
+    void theFirstSeedsOfARelayAndABufferPass() {
+        Seeds.first(seed -> RelaySwarm.run(seed + 1, outcome -> {}));
+    }
+
+    @Test
     @Tag("full")
     void aPushIsIdenticalOrFails() {
         Seeds.explore(SEEDS, SEEDS_MAX, Outcome.class, PushSwarm::run);
     }
 
-@Test
-@Tag("full")
-void aRelayIsIdenticalOrFails() {
-Seeds.explore(SEEDS, SEEDS_MAX, RelaySwarm.Outcome.class, RelaySwarm::run);
-}
+    @Test
+    @Tag("full")
+    void aRelayIsIdenticalOrFails() {
+        Seeds.explore(SEEDS, SEEDS_MAX, RelaySwarm.Outcome.class, RelaySwarm::run);
+    }
 }

@@ -6,7 +6,6 @@ import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
-import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.Receipt;

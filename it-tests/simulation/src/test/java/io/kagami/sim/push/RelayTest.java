@@ -1,7 +1,4 @@
 package io.kagami.sim.push;
-import java.util.stream.IntStream;
-import io.kagami.sim.source.SourceLog;
-
 
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
@@ -15,8 +12,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.mirror.Operator;
+import io.kagami.sim.source.SourceLog;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** A topic that is pushed while it is mirrored. */
@@ -125,23 +124,24 @@ class RelayTest {
         });
     }
 
-@Test
-void aTopicThatNothingPushesLeavesABufferToTheOthers() {
-simulate(1, Map.of("mirror.buffer.bytes", "300000"), world -> {
-for (int topic = 0; topic < 12; topic++) {
-SourceLog log = world.source.create("t-unpushed" + topic, 1).partitions.get(0);
-log.appendTransactional(901);
-IntStream.range(0, 40).forEach(batch -> log.appendLarge(10_000));
-}
-world.startMirrors();
-world.mirror.run(10_000);
-assertThat(world.bufferedBytes()).isBetween(75_000L, 200_000L);
-world.write();
+    @Test
+    void aTopicThatNothingPushesLeavesABufferToTheOthers() {
+        simulate(1, Map.of("mirror.buffer.bytes", "300000"), world -> {
+            for (int topic = 0; topic < 12; topic++) {
+                SourceLog log =
+                        world.source.create("t-unpushed" + topic, 1).partitions.get(0);
+                log.appendTransactional(901);
+                IntStream.range(0, 40).forEach(batch -> log.appendLarge(10_000));
+            }
+            world.startMirrors();
+            world.mirror.run(10_000);
+            assertThat(world.bufferedBytes()).isBetween(75_000L, 200_000L);
+            world.write();
 
-ok(world.to.push(TOPIC));
+            ok(world.to.push(TOPIC));
 
-world.awaitRelayed();
-assertThat(world.bufferedBytes()).isLessThan(300_000);
-});
-}
+            world.awaitRelayed();
+            assertThat(world.bufferedBytes()).isLessThan(300_000);
+        });
+    }
 }

@@ -1,5 +1,4 @@
 package io.kagami.sim.push;
-import io.kagami.sim.world.Node;
 
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -15,6 +14,7 @@ import io.kagami.sim.mirror.TargetWorld;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.Target;
+import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
 import java.util.List;
 import java.util.Map;
@@ -101,12 +101,17 @@ final class RelayWorld extends TargetWorld {
     }
 
     /** Of all topics but the internal ones on a single node; 0 while it is down. */
-long bufferedBytes() {
-Node node = simulated.nodes().get(0);
-return !node.ready() ? 0 : node.partitions().all().stream().filter(log -> !log.topic().startsWith("__") && log.readable()).mapToLong(log -> log.view().sizeInBytes()).sum();
-}
+    long bufferedBytes() {
+        Node node = simulated.nodes().get(0);
+        return !node.ready()
+                ? 0
+                : node.partitions().all().stream()
+                        .filter(log -> !log.topic().startsWith("__") && log.readable())
+                        .mapToLong(log -> log.view().sizeInBytes())
+                        .sum();
+    }
 
-static List<Long> ends(Source cluster) {
+    static List<Long> ends(Source cluster) {
         return cluster.topics.containsKey(TOPIC)
                 ? cluster.logs(TOPIC).stream().map(log -> log.end).toList()
                 : List.of();
@@ -128,18 +133,21 @@ static List<Long> ends(Source cluster) {
     }
 
     /** Of the first partition, with the records below its log start offset. */
-Map<Long, SimpleRecord> everVisible(Source cluster) {
-return PushAudit.visible(cluster.log(TOPIC, 0).history.values().stream().map(SourceLog.Batch::decode).toList());
-}
+    Map<Long, SimpleRecord> everVisible(Source cluster) {
+        return PushAudit.visible(cluster.log(TOPIC, 0).history.values().stream()
+                .map(SourceLog.Batch::decode)
+                .toList());
+    }
 
-/** Of the first partition, or -1. */
+    /** Of the first partition, or -1. */
     long offsetOnNext() {
-return offset(next, GROUP, 0);
-}
+        return offset(next, GROUP, 0);
+    }
 
-/** Returns -1 if the group has none. */
-static long offset(Source cluster, String group, int partition) {
-GroupPosition commit = cluster.groups.committed.getOrDefault(group, Map.of()).get(new PartitionName(TOPIC, partition));
-return commit == null ? -1 : commit.offset();
-}
+    /** Returns -1 if the group has none. */
+    static long offset(Source cluster, String group, int partition) {
+        GroupPosition commit =
+                cluster.groups.committed.getOrDefault(group, Map.of()).get(new PartitionName(TOPIC, partition));
+        return commit == null ? -1 : commit.offset();
+    }
 }

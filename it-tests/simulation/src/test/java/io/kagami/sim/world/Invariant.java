@@ -78,8 +78,8 @@ public enum Invariant {
     UNHARMED_TARGET,
     /** Until the pushed records are copied back, a failover restores them, and their loss on the target fails the partition. */
     RETAINED_HANDOVER,
-/** The logs of a buffer exceed {@code mirror.buffer.bytes} only by the responses in flight and by open transactions. */
-BOUNDED_BUFFER,
+    /** The logs of a buffer exceed {@code mirror.buffer.bytes} only by the responses in flight and by open transactions. */
+    BOUNDED_BUFFER,
     /** The batches of an idempotent producer are in the log once and in order. */
     EXACTLY_ONCE,
     /** The producers of a forwarded topic get only errors after which they can send the same batch again. */

@@ -1,10 +1,10 @@
 package io.kagami.mirror.copy.fetch;
-import io.kagami.mirror.ports.LocalPushes;
-
 
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.LocalPushes;
+import io.kagami.mirror.push.core.Push;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -24,14 +24,14 @@ final class BufferGate {
 
     private static final int PARTITIONS_MIN = 4;
 
-/** A fast source gets a check whenever it has sent the buffer divided by this. */
-private static final int UNCHECKED_DIVISOR = 16;
+    /** A fast source gets a check whenever it has sent the buffer divided by this. */
+    private static final int UNCHECKED_DIVISOR = 16;
 
     private final LeaderContext mirror;
     private final Collection<PartitionFetch> parts;
     private final FetcherPool fetchers;
     private MirrorExecutor.Cancel timer;
-private long uncheckedBytes;
+    private long uncheckedBytes;
 
     /** @param parts a live view */
     BufferGate(LeaderContext mirror, Collection<PartitionFetch> parts, FetcherPool fetchers) {
@@ -41,13 +41,13 @@ private long uncheckedBytes;
     }
 
     void onAppended(int bytes) {
-uncheckedBytes += bytes;
-if (timer != null && uncheckedBytes >= mirror.options().bufferBytes() / UNCHECKED_DIVISOR) {
-timer.cancel();
-timer = mirror.executor().after(0, this::check);
-}
-checkSoon();
-}
+        uncheckedBytes += bytes;
+        if (timer != null && uncheckedBytes >= mirror.options().bufferBytes() / UNCHECKED_DIVISOR) {
+            timer.cancel();
+            timer = mirror.executor().after(0, this::check);
+        }
+        checkSoon();
+    }
 
     void checkSoon() {
         if (timer == null && mirror.isBuffer()) {
@@ -56,8 +56,8 @@ checkSoon();
     }
 
     private void check() {
-timer = null;
-uncheckedBytes = 0;
+        timer = null;
+        uncheckedBytes = 0;
         Map<PartitionFetch, Position> logs = new LinkedHashMap<>();
         Map<String, Long> topics = new HashMap<>();
         for (PartitionFetch part : parts) {
@@ -71,22 +71,29 @@ uncheckedBytes = 0;
                 bytesMax - topics.values().stream().mapToLong(Long::longValue).sum();
         mirror.buffer().dropFrom(bytesMax / IDLE_DIVISOR / Math.max(PARTITIONS_MIN, parts.size()));
         Map<PartitionFetch, Position> unpushed = new HashMap<>(logs);
-unpushed.keySet().removeIf(this::isPushed);
-boolean unpushedFull = unpushed.values().stream().mapToLong(Position::sizeInBytes).sum() >= bytesMax / IDLE_DIVISOR;
-logs.forEach((part, log) -> {
-boolean full = log.sizeInBytes() >= free / 2 || topics.get(part.id().topic()) >= 2 * free;
-boolean waits = unpushed.containsKey(part) ? full || unpushedFull : full && !mustContinue(part, log);
-setWaiting(part, waits && part.isWanted());
-});
-}
+        unpushed.keySet().removeIf(this::isPushed);
+        boolean unpushedFull =
+                unpushed.values().stream().mapToLong(Position::sizeInBytes).sum() >= bytesMax / IDLE_DIVISOR;
+        logs.forEach((part, log) -> {
+            boolean full = log.sizeInBytes() >= free / 2 || topics.get(part.id().topic()) >= 2 * free;
+            boolean waits = unpushed.containsKey(part) ? full || unpushedFull : full && !mustContinue(part, log);
+            setWaiting(part, waits && part.isWanted());
+        });
+    }
 
-/** False before the push, and while it is paused or has failed. */
-private boolean isPushed(PartitionFetch part) {
-int number = part.id().partition();
-return mirror.pushes().find(part.id().topic()).map(LocalPushes.PushedTopic::push)
-.filter(push -> push.isActive() && !push.paused() && number < push.partitions().size() && push.partitions().get(number).failure() == null)
-.isPresent();
-}
+    /** False before the push and after the handover, and while it is paused or has failed. */
+    private boolean isPushed(PartitionFetch part) {
+        int number = part.id().partition();
+        return mirror.pushes()
+                .find(part.id().topic())
+                .map(LocalPushes.PushedTopic::push)
+                .filter(push -> push.isActive()
+                        && push.stage() != Push.Stage.HANDED_OVER
+                        && !push.paused()
+                        && number < push.partitions().size()
+                        && push.partitions().get(number).failure() == null)
+                .isPresent();
+    }
 
     /** Nothing of a log that begins with an open transaction can be pushed before its marker is fetched. */
     private boolean mustContinue(PartitionFetch part, Position log) {
