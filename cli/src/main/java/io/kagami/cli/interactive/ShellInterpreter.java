@@ -30,6 +30,8 @@ public final class ShellInterpreter {
             "it works on a bucket, and on the files of a new node",
             "storage",
             "it scrubs or exports logs, or works on the files of a stopped broker",
+            "move",
+            "it runs a node of its own",
             "demo",
             "it starts brokers of its own",
             "completion",
