@@ -6,7 +6,6 @@ import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
-import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.Receipt;
@@ -265,24 +264,6 @@ final class PushWorld extends TargetWorld {
     void requireIdentical(int partition, long end) {
         Optional<String> difference = audit(partition).difference(end);
         Violation.require(difference.isEmpty(), Invariant.IDENTICAL_PUSH, difference::get);
-    }
-
-    /** Repeats a command until it succeeds. After a lost response, an ended push may already be gone. */
-    void insist(Supplier<MirrorResponse> command) {
-        Violation.require(
-                poll(() -> {
-                    try {
-                        MirrorResponse response = command.get();
-                        simulated.note("operator", response.toString());
-                        return Operator.errorOf(response) == 0
-                                || codes(response).contains(StatusCode.NOT_PUSHED);
-                    } catch (RequestFailed e) {
-                        simulated.note("operator", e.getMessage());
-                        return false;
-                    }
-                }),
-                Invariant.PROGRESS,
-                () -> "A command keeps failing");
     }
 
     void handOver() {
