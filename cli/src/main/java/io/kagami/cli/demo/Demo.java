@@ -66,6 +66,7 @@ public final class Demo implements AutoCloseable {
      * @param roundTrip whether the topics then move to Kagami and back
      * @param disaster whether a bank and a consistent failover replace the sample data and the comparison
      * @param undo whether a topic is then spoiled on Kafka, and returned to a point of the backup
+     * @param move whether the sample data moves to a second Kafka, with no Kagami broker
      * @param stays whether both stay up after the check, so that there is something to try
      */
     public record Plan(
@@ -79,6 +80,7 @@ public final class Demo implements AutoCloseable {
             boolean roundTrip,
             boolean disaster,
             boolean undo,
+            boolean move,
             boolean stays) {
         /** Runs a command of the distribution, which must succeed. */
         void runTool(String name, Path log, String... arguments) {
@@ -97,6 +99,7 @@ public final class Demo implements AutoCloseable {
     private final Steps steps;
     private final EventLoopGroup group = Transports.newGroup(2, "demo");
     private volatile ForkedKafka kafka;
+    private volatile ForkedKafka target;
     private volatile KagamiNodes kagami;
     private volatile boolean failedOver;
 
@@ -109,11 +112,18 @@ public final class Demo implements AutoCloseable {
     /** Runs everything up to the table, and then the round trip, the undo or the failover, if the plan has one. True when all partitions are identical. */
     public boolean run() {
         steps.print("");
-        steps.print(screen.bold("Kagami") + " mirrors a Kafka cluster: same topics, same offsets, same bytes.");
+        steps.print(screen.bold("Kagami")
+                + (plan.move()
+                        ? " moves topics from one Kafka cluster to another, at the same offsets."
+                        : " mirrors a Kafka cluster: same topics, same offsets, same bytes."));
         steps.print("");
         try {
             if (plan.disaster()) {
                 disaster();
+                return true;
+            }
+            if (plan.move()) {
+                move();
                 return true;
             }
             String source = plan.source();
@@ -374,6 +384,29 @@ public final class Demo implements AutoCloseable {
         }
     }
 
+    private void move() {
+        String source = startSource();
+        fillSource(source);
+        steps.begin("Starting a second Apache Kafka as the target");
+        target = ForkedKafka.start(
+                new ForkedKafka.Options(SOURCE_VERSION, 1, plan.dir().resolve("target"), SOURCE_PROPS, "512m"));
+        steps.done("Started the target, Apache Kafka " + SOURCE_VERSION + ", at " + target.bootstrap());
+        try (Wire from = connect(source);
+                Wire to = connect(target.bootstrap())) {
+            new KafkaMove(plan, from, to, screen, steps).run();
+        }
+        steps.print("");
+        steps.print("The topics are on the new cluster at identical offsets. Total time: " + steps.elapsed() + ".");
+        if (plan.stays()) {
+            steps.print("");
+            steps.print("Try next, in another terminal:");
+            Stream.of(source, target.bootstrap())
+                    .forEach(cluster ->
+                            steps.print("  " + plan.command() + " groups --describe --bootstrap-server " + cluster));
+            steps.print("");
+        }
+    }
+
     private void whatNext(String source) {
         String at = " --bootstrap-server " + kagami.bootstrap();
         steps.print("");
@@ -449,7 +482,7 @@ public final class Demo implements AutoCloseable {
 
     /** False when a child has ended by itself. */
     public boolean healthy() {
-        return kagami.alive() && (kafka == null || failedOver || kafka.running(1));
+        return (plan.move() ? target.running(1) : kagami.alive()) && (kafka == null || failedOver || kafka.running(1));
     }
 
     /** Ends the children: first the mirror, then its source. */
@@ -457,6 +490,9 @@ public final class Demo implements AutoCloseable {
     public synchronized void close() {
         if (kagami != null) {
             kagami.close();
+        }
+        if (target != null) {
+            target.close();
         }
         if (kafka != null) {
             kafka.close();
@@ -466,7 +502,7 @@ public final class Demo implements AutoCloseable {
 
     /** Removes what the demo has put into the directory, and the directory when nothing else is in it. */
     public static void clean(Path dir) throws IOException {
-        for (String part : List.of("source", "kagami")) {
+        for (String part : List.of("source", "target", "kagami")) {
             Path top = dir.resolve(part);
             if (Files.exists(top)) {
                 List<Path> all;

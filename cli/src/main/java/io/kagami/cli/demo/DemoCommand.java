@@ -32,6 +32,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "  kagami demo --once",
             "  kagami demo --nodes 3",
+            "  kagami demo --move",
             "  kagami demo --round-trip",
             "  kagami demo --disaster",
             "  kagami demo --undo",
@@ -77,6 +78,12 @@ public final class DemoCommand implements Callable<Integer> {
                     "After the comparison, spoil a topic on Kafka and bring back its earlier state from a backup. Cannot be used with --source, --round-trip or --disaster.")
     private boolean undo;
 
+    @Option(
+            names = "--move",
+            description =
+                    "Instead of mirroring, move the sample data to a second Kafka with 'kagami move'. Cannot be used with the options above.")
+    private boolean move;
+
     @Option(names = "--once", description = "Exit after the comparison, with code 0 if all partitions are identical.")
     private boolean once;
 
@@ -112,6 +119,11 @@ public final class DemoCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "--undo spoils a topic of its own source, so it cannot be used with --source, --round-trip or --disaster");
         }
+        if (move && (source != null || nodes != 1 || roundTrip || disaster || undo)) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--move runs two Kafka clusters of its own, so it can only be used with --once, --dir and --keep");
+        }
         String home = System.getProperty("kagami.home");
         if (home == null) {
             throw new DemoFailed("Cannot locate the Kagami distribution. Start the demo with bin/kagami demo.");
@@ -133,6 +145,7 @@ public final class DemoCommand implements Callable<Integer> {
                         roundTrip,
                         disaster,
                         undo,
+                        move,
                         !once),
                 screen);
         Ending ending = new Ending(demo, data);
@@ -155,9 +168,11 @@ public final class DemoCommand implements Callable<Integer> {
     }
 
     private void stay(Demo demo) {
-        String state = disaster
-                ? "Kagami keeps running."
-                : demo.failedOver() ? "Two Kagami nodes keep running." : "Mirroring continues.";
+        String state = move
+                ? "Both Kafka clusters keep running."
+                : disaster
+                        ? "Kagami keeps running."
+                        : demo.failedOver() ? "Two Kagami nodes keep running." : "Mirroring continues.";
         screen.out().println(state + " Press Ctrl-C to stop the demo.");
         screen.out().flush();
         CountDownLatch never = new CountDownLatch(1);

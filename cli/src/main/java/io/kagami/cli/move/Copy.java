@@ -11,6 +11,7 @@ import io.kagami.protocol.command.Times;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,9 @@ import java.util.stream.Stream;
 final class Copy {
     private static final long TICK_MS = 100;
 
+    /** A failure counts once it has outlasted a retry by this long. */
+    private static final long RETRY_MS = 2_000;
+
     /** Readings of a large move take long, and must leave most of the time to the copy. */
     private static final int PAUSE_PER_READING = 4;
 
@@ -41,6 +45,7 @@ final class Copy {
     private final Set<Finding> reported = new HashSet<>();
     private final Set<String> everCaughtUp = new HashSet<>();
     private final List<Finding> lasting = new ArrayList<>();
+    private final Map<String, Long> retriedAtMs = new HashMap<>();
     private Progress progress;
     private Plan plan;
     private boolean finishing;
@@ -48,10 +53,15 @@ final class Copy {
     /** Completes when the operator has asked to finish. Null until the prompt. */
     private CompletableFuture<Boolean> reply;
 
-    /** Since when the command only waits for the applications, or null. */
+    /** When a finish first had only the applications to wait for, or null. */
     private Long waitingSinceMs;
 
-    /** Why the last round or the last attempt to finish has failed. */
+    private long caughtUpAtMs = Pauses.nowMs();
+
+    /** When a round last ended without an outage. */
+    private long respondedAtMs;
+
+    /** Why the last attempt to finish has failed. */
     private List<Finding> setbacks = List.of();
 
     /** @param scope the topics that the command waits for */
@@ -82,13 +92,9 @@ final class Copy {
             admission.begin(plan);
         }
         lasting.addAll(new StartOver(move).complete());
-        Map<String, Relay.Topic> topics = move.relay().topics();
-        move.relay()
-                .retry(topics.keySet().stream()
-                        .filter(name -> !topics.get(name).failures().isEmpty())
-                        .toList());
         move.createAcls(List.of());
         progress = new Progress(Pauses.nowMs());
+        respondedAtMs = Pauses.nowMs();
         while (true) {
             long beganMs = Pauses.nowMs();
             Optional<Outcome> outcome = attemptRound();
@@ -104,25 +110,27 @@ final class Copy {
         try {
             observe(move.source().existing(state.topicsIn(Stage.COPYING)));
         } catch (Refused e) {
-            setbacks = List.of(Code.ERROR.of(null, e.getMessage()));
+            move.screen().status("Retrying: " + e.getMessage());
         }
     }
 
     /** An outage of either cluster is waited for. */
     private Optional<Outcome> attemptRound() {
         try {
-            return round();
+            Optional<Outcome> outcome = round();
+            respondedAtMs = Pauses.nowMs();
+            return outcome;
         } catch (Refused e) {
-            setbacks = List.of(Code.ERROR.of(null, e.getMessage()));
             move.screen().status("Retrying: " + e.getMessage());
-            return isOverdue() ? Optional.of(failed(setbacks)) : Optional.empty();
+            return isOverdue(respondedAtMs)
+                    ? Optional.of(failed(List.of(Code.NO_PROGRESS.of(null, e.getMessage()))))
+                    : Optional.empty();
         }
     }
 
     private Optional<Outcome> round() {
         Predicate<String> selected = request.filters().apply(state.selection());
-        source.refresh(
-                name -> selected.test(name) || state.topics().containsKey(name), finishing && waitingSinceMs != null);
+        source.refresh(name -> selected.test(name) || state.topics().containsKey(name), waitingSinceMs != null);
         Set<String> open = new TreeSet<>(state.topicsIn(Stage.COPYING));
         source.topics().stream()
                 .filter(name -> selected.test(name) && !state.topics().containsKey(name))
@@ -130,6 +138,7 @@ final class Copy {
         Map<String, Relay.Topic> topics = admit(open);
         Progress.Reading reading =
                 progress.update(topics, source.watch().stableEnds(open), this::bytesPerOffset, Pauses.nowMs());
+        retryOnce(topics);
         List<Finding> failures = failures(topics);
         Set<String> failed = failures.stream().map(Finding::topic).collect(Collectors.toSet());
         move.screen().warn(failures.stream().filter(reported::add).toList());
@@ -142,19 +151,18 @@ final class Copy {
         List<Finding> fatal =
                 failures.stream().filter(failure -> scope.test(failure.topic())).toList();
         if (!active.stream().allMatch(progress::hasCaughtUp)) {
-            waitingSinceMs = null;
             List<Finding> delays = delays(topics, active);
             move.screen().copying(open.size(), reading, delays);
-            return isOverdue() ? Optional.of(failed(stall(fatal, delays))) : Optional.empty();
+            return isOverdue(Math.max(progress.advancedAtMs(), caughtUpAtMs))
+                    ? Optional.of(failed(stall(fatal, delays)))
+                    : Optional.empty();
         } else if (!fatal.isEmpty()
                 && (finishing || active.isEmpty() || !move.screen().mayPrompt())) {
             return Optional.of(failed(fatal));
         } else if (active.isEmpty()) {
             return Optional.of(conclude(wanted));
         }
-        if (waitingSinceMs == null) {
-            waitingSinceMs = Pauses.nowMs();
-        }
+        caughtUpAtMs = Pauses.nowMs();
         return finishing ? awaitApplications(wanted, active) : awaitOperator(wanted);
     }
 
@@ -178,11 +186,24 @@ final class Copy {
                 : MoveState.BYTES_PER_OFFSET;
     }
 
+    /** The operator may have fixed the cause since an earlier command. */
+    private void retryOnce(Map<String, Relay.Topic> topics) {
+        List<String> failed = topics.keySet().stream()
+                .filter(name -> topics.get(name).isPushed()
+                        && !topics.get(name).failures().isEmpty()
+                        && !retriedAtMs.containsKey(name))
+                .toList();
+        move.relay().retry(failed);
+        failed.forEach(name -> retriedAtMs.put(name, Pauses.nowMs()));
+    }
+
     private List<Finding> failures(Map<String, Relay.Topic> topics) {
         List<Finding> failures = new ArrayList<>(lasting);
         topics.forEach((name, topic) -> {
             failures.addAll(admission.refusal(name));
-            if (!topic.isHandedOver()) {
+            if (retriedAtMs.containsKey(name)
+                    && Pauses.nowMs() - retriedAtMs.get(name) >= RETRY_MS
+                    && !topic.isHandedOver()) {
                 topic.failures().stream().limit(1).forEach(failure -> failures.add(Wording.of(name, failure)));
             }
             for (Notice note : topic.delays()) {
@@ -238,11 +259,13 @@ final class Copy {
             return Optional.of(move.outcome(State.CAUGHT_UP, wanted, plan, source.users(wanted, true), List.of()));
         }
         finishing = reply.isDone();
-        waitingSinceMs = Pauses.nowMs();
         return Optional.empty();
     }
 
     private Optional<Outcome> awaitApplications(List<String> wanted, List<String> active) {
+        if (waitingSinceMs == null) {
+            waitingSinceMs = Pauses.nowMs();
+        }
         GroupReader.Listing groups = source.refreshGroups(true);
         if (!groups.denied().isEmpty()) {
             return Optional.of(failed(List.of(Planner.deniedGroups(groups))));
@@ -257,8 +280,9 @@ final class Copy {
                 return Optional.of(failed(attempt.failures()));
             }
             setbacks = attempt.failures().isEmpty() ? setbacks : attempt.failures();
+            move.screen().warn(setbacks.stream().filter(reported::add).toList());
         }
-        if (!isOverdue()) {
+        if (!isOverdue(waitingSinceMs)) {
             return Optional.empty();
         }
         Finding inUse = Code.SOURCE_IN_USE.of(
@@ -295,9 +319,8 @@ final class Copy {
                 : failed(failures);
     }
 
-    private boolean isOverdue() {
-        return Pauses.nowMs() - (waitingSinceMs == null ? progress.advancedAtMs() : waitingSinceMs)
-                > request.timeoutMs();
+    private boolean isOverdue(long sinceMs) {
+        return Pauses.nowMs() - sinceMs > request.timeoutMs();
     }
 
     private List<Finding> stall(List<Finding> failures, List<Finding> delays) {

@@ -30,10 +30,11 @@ record Finding(String code, String topic, String text, Fix fix) {
         RETENTION_MAY_WIN,
         ACLS_MISSING,
         USERS_MISSING,
+        STILL_MOVING,
         ABANDONED,
         SOURCE_IN_USE,
         SOURCE_CHANGED,
-        TARGET_CHANGED,
+
         OFFSETS_DIFFER,
         NO_PROGRESS,
         ERROR;

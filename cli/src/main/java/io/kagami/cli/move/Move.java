@@ -2,6 +2,7 @@ package io.kagami.cli.move;
 
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.move.Finding.Code;
+import io.kagami.cli.move.Finding.Fix;
 import io.kagami.cli.move.MoveState.Stage;
 import io.kagami.cli.move.Outcome.State;
 import io.kagami.cli.view.ExitCode;
@@ -58,6 +59,9 @@ final class Move implements AutoCloseable {
         }
         if (request.abandon()) {
             return abandon();
+        }
+        if (node == null && !request.dryRun() && !request.startOver()) {
+            startNode();
         }
         Predicate<String> scope = request.narrows() ? request.filters().apply(request.selection()) : name -> true;
         if (request.startOver()) {
@@ -149,6 +153,11 @@ final class Move implements AutoCloseable {
                 plan,
                 state.topics().size());
         move.warnings().addAll(plan.warnings());
+        move.warn(state.topicsIn(Stage.COPYING).stream()
+                .filter(selected.negate())
+                .map(name -> Code.STILL_MOVING.of(
+                        name, "the topic is no longer selected, but stays in the move", Fix.ABANDON))
+                .toList());
         if (!plan.refusals().isEmpty()) {
             return Optional.of(outcome(State.REFUSED, List.copyOf(added.topics().keySet()), plan.refusals()));
         } else if (request.dryRun()) {

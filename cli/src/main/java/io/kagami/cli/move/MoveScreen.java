@@ -114,6 +114,9 @@ final class MoveScreen {
                             + Times.duration(Forecast.unusedOffsetsMs(cost)) + " of that time and "
                             + Numbers.bytes(Forecast.unusedOffsetsBytes(cost)));
         }
+        if (earlierTopics > 0) {
+            answer.fact("Earlier", "the move has " + Numbers.of(earlierTopics, "topic") + " already");
+        }
         answer.fact("Groups", plan.groups().isEmpty() ? "none" : Printable.list(plan.groups(), Printable::of, 5));
         if (!plan.acls().isEmpty()) {
             long wide = plan.acls().stream()

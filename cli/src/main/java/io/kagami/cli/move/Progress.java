@@ -62,8 +62,8 @@ final class Progress {
             Map<Integer, Long> topicEnds = byTopic.getOrDefault(name, Map.of());
             for (MirrorPartitionDescription pushed : entry.getValue().pushed()) {
                 TopicPartition partition = new TopicPartition(name, pushed.partition());
-                if (pushed.sourceOffset() > confirmed.getOrDefault(partition, -1L)) {
-                    confirmed.put(partition, pushed.sourceOffset());
+                if (pushed.sourceOffset() >= 0
+                        && !Objects.equals(confirmed.put(partition, pushed.sourceOffset()), pushed.sourceOffset())) {
                     advancedAtMs = nowMs;
                 }
             }
@@ -97,6 +97,7 @@ final class Progress {
         }
         if (completeAtMs.containsKey(name)
                 && nowMs - completeAtMs.get(name) <= LAG_MS_MAX
+                && topic.isFetching()
                 && topic.pushed().size() == ends.size()
                 && topic.pushed().stream().allMatch(Progress::isSteady)) {
             caughtUp.add(name);

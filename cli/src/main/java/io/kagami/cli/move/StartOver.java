@@ -81,6 +81,17 @@ record StartOver(MoveContext move) {
         without(names, failures).forEach(name -> delete(name).ifPresent(failures::add));
         List<String> paused = where(without(names, failures), topics, Relay.Topic::paused);
         failures.addAll(Finding.failures(relay.resume(paused), paused));
+        // Only the node's verdict on the source tells whether a topic can be fetched again.
+        Pauses.until(DELETE_MS, () -> {
+            topics.putAll(relay.topics());
+            return where(
+                            without(names, failures),
+                            topics,
+                            topic -> topic.exists()
+                                    && !topic.isFetching()
+                                    && topic.failures().isEmpty())
+                    .isEmpty();
+        });
         List<String> replaced = where(without(names, failures), topics, StartOver::isReplaced);
         failures.addAll(Finding.failures(relay.followReplacement(replaced), replaced));
         List<String> kept = where(without(names, failures), topics, topic -> topic.exists() && !isReplaced(topic));

@@ -87,6 +87,25 @@ class DemoIT {
 
     @Test
     @FullTier
+    void theSampleDataMovesToASecondKafka() {
+        Cli.Result result = Cli.run(
+                Checkout.distribution().resolve("bin/kagami").toString(),
+                List.of("demo", "--once", "--move"),
+                Map.of(),
+                2 * TIMEOUT_SECONDS);
+        Announce.say(result.out());
+
+        assertThat(result.ok().out())
+                .containsSubsequence(
+                        "Move 6 topics",
+                        "committed offset 10,250",
+                        "Moved 6 topics",
+                        "The target has the same",
+                        "continued at offset 10,250");
+    }
+
+    @Test
+    @FullTier
     void aSpoiledTopicReturnsFromTheBucket() {
         Cli.Result result = Cli.run(
                 Checkout.distribution().resolve("bin/kagami").toString(),

@@ -1,0 +1,75 @@
+package io.kagami.cli.move;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclResource;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.junit.jupiter.api.Test;
+
+class AclCopyTest {
+    private static final Predicate<String> OWN =
+            principal -> principal.equals(Acl.ANY_USER) || principal.equals("User:mover");
+
+    private static Acl acl(String text) {
+        String[] words = text.split(" ", -1);
+        boolean prefixed = words[4].matches(".+[*]");
+        return new Acl(
+                AclResource.valueOf(words[3]),
+                prefixed ? words[4].replace("*", "") : words[4],
+                prefixed ? PatternType.PREFIXED : PatternType.LITERAL,
+                "User:" + words[1],
+                "*",
+                AclOperation.valueOf(words[2]),
+                AclPermissionType.valueOf(words[0]));
+    }
+
+    private static Set<Acl> acls(String... texts) {
+        return Stream.of(texts).map(AclCopyTest::acl).collect(Collectors.toSet());
+    }
+
+    @Test
+    void onlyTheRightsOfTheTopicsPrincipalsMove() {
+        Set<Acl> moving = acls(
+                "ALLOW app READ TOPIC shop-*",
+                "ALLOW app READ GROUP g",
+                "DENY * READ GROUP secret",
+                "ALLOW app IDEMPOTENT_WRITE CLUSTER kafka-cluster");
+        Set<Acl> all = new HashSet<>(acls(
+                "ALLOW app ALTER CLUSTER kafka-cluster", "ALLOW app READ TOPIC other", "ALLOW stranger READ GROUP g"));
+        all.addAll(moving);
+
+        assertThat(AclCopy.relevant(all, List.of("shop-a"))).isEqualTo(moving);
+    }
+
+    @Test
+    void writeOpensOnlyFinishedTopics() {
+        Set<Acl> pending = acls(
+                "ALLOW app ALL TOPIC shop-*", "ALLOW app WRITE TRANSACTIONAL_ID tx", "DENY guest WRITE TOPIC shop-a");
+
+        assertThat(AclCopy.due(pending, List.of("shop-a", "shop-b"), List.of(), OWN))
+                .containsExactly(acl("DENY guest WRITE TOPIC shop-a"));
+        assertThat(AclCopy.due(pending, List.of("shop-b"), List.of("shop-a"), OWN))
+                .containsExactlyInAnyOrderElementsOf(acls(
+                        "ALLOW app ALL TOPIC shop-a",
+                        "ALLOW app WRITE TRANSACTIONAL_ID tx",
+                        "DENY guest WRITE TOPIC shop-a"));
+        assertThat(AclCopy.due(pending, List.of(), List.of("shop-a", "shop-b"), OWN))
+                .containsExactlyInAnyOrderElementsOf(pending);
+    }
+
+    @Test
+    void aDenyThatWouldStopTheMoveHoldsBackTheAllowsThatItRestricts() {
+        Set<Acl> pending = acls("DENY * READ TOPIC a", "ALLOW app READ TOPIC *", "ALLOW app READ GROUP g");
+
+        assertThat(AclCopy.due(pending, List.of("a"), List.of(), OWN)).containsExactly(acl("ALLOW app READ GROUP g"));
+    }
+}

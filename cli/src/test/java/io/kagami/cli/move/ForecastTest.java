@@ -1,0 +1,83 @@
+package io.kagami.cli.move;
+
+import static io.kagami.cli.move.Samples.NOW_MS;
+import static io.kagami.cli.move.Samples.batch;
+import static io.kagami.cli.move.Samples.log;
+import static io.kagami.cli.move.Samples.topic;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.protocol.client.admin.TopicCalls;
+import io.kagami.protocol.records.CommitFilter;
+import io.kagami.protocol.status.PushCost;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class ForecastTest {
+    private static final long DAY_MS = 86_400_000;
+    private static final Map<String, String> A_WEEK = Map.of("retention.ms", Long.toString(7 * DAY_MS));
+
+    @Test
+    void samplesStandForTheOffsetsUpToTheNext() {
+        PushCost cost = log(500, 1_000_500, 100, 0).cost(false);
+
+        assertThat(cost.leading()).isEqualTo(500);
+        assertThat(cost.holes()).isEqualTo(990_000);
+        assertThat(cost.bytes()).isBetween(10_000_000L, 10_200_000L);
+    }
+
+    @Test
+    void theHolesOfACompactedTopicArePricedAsFillers() {
+        assertThat(log(0, 1_000_000, 100, 0).cost(true).fillers()).isEqualTo(990_000);
+    }
+
+    @Test
+    void aSampleThatBeginsInsideABatchCountsOnlyItsPart() {
+        LogSample log = new LogSample(90, 1_090, -1);
+
+        log.add(List.of(batch(0, 100, 1, NOW_MS)), new CommitFilter(List.of()), 1);
+
+        assertThat(log.cost(false).holes()).isZero();
+        assertThat(log.bytes()).isBetween(1_000_000L, 1_020_000L);
+    }
+
+    @Test
+    void onlyTopicsNearTheirRetentionGoFirst() {
+        Forecast forecast = new Forecast(
+                List.of(
+                        topic("old", 1, log(0, 1_000, 1, 7 * DAY_MS), A_WEEK),
+                        topic("young", 1, log(0, 1_000, 1, DAY_MS), A_WEEK),
+                        topic("full", 1, log(0, 1_000, 1, DAY_MS), Map.of("retention.bytes", "1000000")),
+                        topic(
+                                "compacted",
+                                1,
+                                log(0, 1_000, 1, 7 * DAY_MS),
+                                Map.of("cleanup.policy", "compact", "retention.ms", "1"))),
+                NOW_MS);
+
+        assertThat(forecast.urgent()).extracting(SourceTopic::name).containsExactly("old", "full");
+        assertThat(forecast.retentionWarnings()).isEmpty();
+    }
+
+    @Test
+    void retentionWinsOverAHighStartOffsetOrALongCopy() {
+        long start = 10_000_000_000L;
+        for (SourceTopic topic : List.of(
+                topic("high", 1, log(start, start + 1_000, 1, 7 * DAY_MS), A_WEEK),
+                topic("large", 1, log(0, 1_000_000_000, 1, 3_600_000), Map.of("retention.ms", "3600000")))) {
+            assertThat(new Forecast(List.of(topic), NOW_MS).retentionWarnings())
+                    .extracting(Finding::code)
+                    .containsExactly("RETENTION_MAY_WIN");
+        }
+    }
+
+    @Test
+    void aTopicIsCreatedHereOnlyIfTheTargetsDefaultsWouldWeakenIt() {
+        LogSample log = log(0, 10, 1, 0);
+        assertThat(Planner.creation(topic("t", 2, log, Map.of()), 3, 3)).isEmpty();
+        assertThat(Planner.creation(topic("t", 2, log, A_WEEK), 3, 1))
+                .contains(new TopicCalls.NewTopic("t", 2, 3, A_WEEK));
+        assertThat(Planner.creation(topic("t", 2, log, Map.of("min.insync.replicas", "3")), 2, 2))
+                .contains(new TopicCalls.NewTopic("t", 2, 2, Map.of("min.insync.replicas", "2")));
+    }
+}

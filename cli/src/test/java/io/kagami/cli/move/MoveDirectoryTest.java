@@ -1,0 +1,87 @@
+package io.kagami.cli.move;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclResource;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class MoveDirectoryTest {
+    private static final MoveState.Cluster OLD =
+            new MoveState.Cluster("old-id", "old:9092", Path.of("/etc/old.properties"));
+    private static final MoveState.Cluster NEW = new MoveState.Cluster("new-id", "new:9092", null);
+
+    @TempDir
+    Path dir;
+
+    private static MoveState state() {
+        MoveState state = new MoveState();
+        state.define(OLD, NEW, new Selection(List.of("all"), List.of("tmp.*")), true);
+        state.topics().put("orders", new MoveState.Topic(MoveState.Stage.COPYING, 12.5, true));
+        state.pendingAcls().add(Acl.allowAll(AclResource.TOPIC));
+        return state;
+    }
+
+    @Test
+    void anAcceptedMoveIsKeptForItsOwner() throws IOException {
+        try (MoveDirectory directory = MoveDirectory.lock(dir)) {
+            directory.write(state());
+        }
+
+        assertThat(MoveDirectory.read(dir).toJson()).isEqualTo(state().toJson());
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(dir.resolve("buffer"))))
+                .isEqualTo("rwx------");
+    }
+
+    @Test
+    void aPlanThatWasNotAcceptedLeavesNoNode() throws IOException {
+        try (MoveDirectory directory = MoveDirectory.lock(dir)) {
+            Files.createFile(directory.node().resolve("metadata"));
+        }
+
+        assertThat(dir.resolve("buffer")).doesNotExist();
+        assertThat(MoveDirectory.read(dir).exists()).isFalse();
+    }
+
+    @Test
+    void aSecondCommandIsRefused() {
+        try (MoveDirectory first = MoveDirectory.lock(dir)) {
+            assertThatThrownBy(() -> MoveDirectory.lock(dir)).isInstanceOf(Refused.class);
+            assertThat(first.node()).exists();
+        }
+    }
+
+    @Test
+    void theFilesOfOthersAreLeftAlone() throws IOException {
+        Path foreign =
+                Files.createFile(Files.createDirectory(dir.resolve("buffer")).resolve("theirs"));
+
+        assertThatThrownBy(() -> MoveDirectory.lock(dir)).isInstanceOf(Refused.class);
+        assertThat(foreign).exists();
+    }
+
+    @Test
+    void aDamagedStateIsNoNewMove() throws IOException {
+        Files.writeString(dir.resolve("move.json"), "{\"version\": 1}");
+
+        assertThatThrownBy(() -> MoveDirectory.read(dir)).isInstanceOf(Refused.class);
+    }
+
+    @Test
+    void onlyTheSameTwoClustersContinueAMove() {
+        MoveState.Cluster renamed = new MoveState.Cluster("old-id", "alias:9092", null);
+
+        assertThat(Move.checkClusters(renamed, NEW, state())).isEmpty();
+        assertThat(Move.checkClusters(NEW, OLD, state()).map(Finding::code)).contains("OTHER_CLUSTER");
+        assertThat(Move.checkClusters(OLD, renamed, new MoveState()).map(Finding::code))
+                .contains("SAME_CLUSTER");
+    }
+}

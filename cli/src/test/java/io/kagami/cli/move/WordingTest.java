@@ -1,0 +1,34 @@
+package io.kagami.cli.move;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class WordingTest {
+    @Test
+    void noNoticeSpeaksOfAKagamiCluster() {
+        Map<String, String> values =
+                Map.of("reason", "this cluster is behind. Run `kagami mirrors recover source --topics t`");
+        for (StatusCode code : StatusCode.values()) {
+            assertThat(Wording.of("t", new Notice(code.name(), values)).text())
+                    .as(code.name())
+                    .isNotBlank()
+                    .doesNotContain("`", "kagami mirrors", "Kagami", "this cluster", "the destination");
+        }
+    }
+
+    @Test
+    void namesAreNotReworded() {
+        assertThat(Wording.of("t", StatusCode.HANDOVER_REWINDS.of("mirror, push"))
+                        .text())
+                .isEqualTo("the groups mirror, push are further on the target, and get the source's lower offsets");
+    }
+
+    @Test
+    void aDivergedTopicIsToldToStartOver() {
+        assertThat(Wording.of("t", StatusCode.PUSH_FOREIGN_WRITE.of(7)).fix()).isEqualTo(Finding.Fix.START_OVER);
+    }
+}

@@ -1,0 +1,203 @@
+package io.kagami.it.push;
+
+import static io.kagami.it.push.MoveRun.assertMoved;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.it.support.Eventually;
+import io.kagami.it.support.Fill;
+import io.kagami.it.support.FullTier;
+import io.kagami.it.support.GroupMember;
+import io.kagami.it.support.SourceKafka;
+import io.kagami.it.support.Sources;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** What an operator does besides copying and finishing. Each test has its own topics. */
+@FullTier
+class MoveOperationsIT {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final String WEEK = "604800000";
+
+    private static SourceKafka source;
+    private static SourceKafka target;
+    private static String from;
+    private static String to;
+
+    @BeforeAll
+    static void start() {
+        Map<String, String> props = Map.of("auto.create.topics.enable", "false");
+        source = SourceKafka.start("move-source", new SourceKafka.Spec(Sources.NEWEST, 1, props, "512m"));
+        target = SourceKafka.start("move-target", new SourceKafka.Spec(Sources.NEWEST, 1, props, "512m"));
+        from = source.bootstrap();
+        to = target.bootstrap();
+    }
+
+    @AfterAll
+    static void stop() {
+        Stream.of(source, target).filter(Objects::nonNull).forEach(SourceKafka::close);
+    }
+
+    private static void fill(String cluster, String... topics) {
+        for (String topic : topics) {
+            Fill.create(cluster, topic, 1, Map.of());
+            Fill.batches(cluster, topic, 1, 5);
+        }
+    }
+
+    private static void delete(String cluster, String topic) {
+        try (Admin admin = Fill.admin(cluster)) {
+            Fill.get(admin.deleteTopics(List.of(topic)).all());
+        }
+        Eventually.within(PATIENCE).until(() -> !MoveRun.topics(cluster).contains(topic));
+    }
+
+    @Test
+    void wrongClustersAndUsedTopicsAreRefusedBeforeAnyWrite() {
+        fill(from, "wrong-new", "wrong-used");
+        fill(to, "wrong-used");
+        MoveRun move = MoveRun.fresh("wrong");
+
+        assertThat(move.begin(from, from, "wrong-new").refused()).containsExactly("SAME_CLUSTER");
+        assertThat(move.begin(to, from, "wrong-new").refused()).containsExactly("NO_TOPIC");
+        assertThat(move.begin(from, to, "wrong-.*").refused()).containsExactly("TARGET_TOPIC_USED");
+        move.begin(from, to, "wrong-new", "--dry-run").is(0, "PLANNED");
+        assertThat(move.run("--from", from, "--to", to, "--topics", "wrong-new").failed())
+                .containsExactly("ERROR");
+
+        assertThat(MoveRun.topics(to)).doesNotContain("wrong-new");
+        move.begin(from, to, "wrong-new").caughtUp();
+        assertThat(move.begin(to, from, "wrong-new").refused()).containsExactly("OTHER_CLUSTER");
+        assertThat(MoveRun.fresh("lost").begin(from, to, "wrong-new").refused()).containsExactly("TARGET_TOPIC_USED");
+        assertMoved(from, to, "wrong-new");
+    }
+
+    @Test
+    void theSameCommandContinuesAfterAKillAndTakesNewTopicsAndPartitions() throws Exception {
+        fill(from, "resume-a");
+        Fill.create(to, "resume-a", 1, Map.of());
+        MoveRun move = MoveRun.fresh("resume");
+        String[] command = {"--from", from, "--to", to, "--topics", "resume-.*", "--yes", "--finish"};
+        try (GroupMember member = new GroupMember(
+                from, "resume", "classic", (consumer, listener) -> consumer.subscribe(List.of("resume-a"), listener))) {
+            Eventually.within(PATIENCE).until(() -> !member.assigned().isEmpty());
+            Process first = move.spawn(command);
+            try {
+                awaitCopied("resume-a");
+                assertThat(move.run(command).failed()).containsExactly("ERROR");
+                fill(from, "resume-b");
+                try (Admin admin = Fill.admin(from)) {
+                    Fill.get(admin.createPartitions(Map.of("resume-a", NewPartitions.increaseTo(3)))
+                            .all());
+                }
+                Eventually.succeeds(PATIENCE, () -> assertThat(Eventually.ends(from, List.of("resume-a")))
+                        .hasSize(3));
+                Fill.batches(from, "resume-a", 3, 5);
+                awaitCopied("resume-a", "resume-b");
+                first.destroy();
+                assertThat(first.waitFor()).isNotZero();
+            } finally {
+                first.destroyForcibly();
+            }
+            Process second = move.spawn(command);
+            try {
+                Fill.one(from, "resume-b");
+                awaitCopied("resume-b");
+            } finally {
+                second.destroyForcibly().waitFor();
+            }
+            Fill.one(from, "resume-a");
+            MoveRun.Report waiting = move.run("--finish", "--timeout", "40s");
+            assertThat(waiting.failed()).containsExactly("SOURCE_IN_USE");
+            assertThat(waiting.json().get("activeGroups")).isEqualTo(List.of("resume"));
+        }
+
+        move.run(command).finished();
+
+        assertMoved(from, to, "resume-a", "resume-b");
+        move.run(command).finished();
+    }
+
+    private static void awaitCopied(String... topics) {
+        Eventually.within(PATIENCE).ignoreExceptions().until(() -> Eventually.ends(to, List.of(topics))
+                .equals(Eventually.ends(from, List.of(topics))));
+    }
+
+    @Test
+    void someTopicsFinishWhileAnotherIsAbandonedAndBegunAgain() {
+        fill(from, "some-done", "some-left");
+        MoveRun move = MoveRun.fresh("some");
+        move.begin(from, to, "some-.*").caughtUp();
+
+        assertThat(move.run("--finish", "--topics", "some-done")
+                        .finished()
+                        .json()
+                        .get("unfinished"))
+                .isEqualTo(List.of("some-left"));
+        assertThat(MoveRun.config(to, "some-done", "retention.ms")).isEqualTo(WEEK);
+        assertThat(MoveRun.config(to, "some-left", "retention.ms")).isEqualTo("-1");
+
+        move.run("--abandon", "--yes").is(0, "ABANDONED");
+        assertThat(MoveRun.config(to, "some-left", "retention.ms")).isEqualTo(WEEK);
+        Fill.one(from, "some-left");
+        assertThat(move.run("--finish", "--topics", "some-left").failed()).containsExactly("ABANDONED");
+
+        move.run("--start-over", "--topics", "some-left", "--yes", "--finish").finished();
+        assertMoved(from, to, "some-done", "some-left");
+    }
+
+    @Test
+    void aDivergedAndARecreatedTopicAreDeletedOnlyOnRequest() {
+        fill(from, "over-foreign", "over-recreated", "over-well");
+        MoveRun move = MoveRun.fresh("over");
+        move.begin(from, to, "over-.*").caughtUp();
+        Fill.one(to, "over-foreign");
+        delete(from, "over-recreated");
+        fill(from, "over-recreated");
+        Fill.one(from, "over-recreated", "over-well");
+
+        MoveRun.Report report = move.run("--finish");
+
+        assertThat(report.failed()).hasSize(2).contains("TOPIC_RECREATED");
+        assertThat(report.values("errors", "topic")).containsExactly("over-foreign", "over-recreated");
+        assertMoved(from, to, "over-well");
+        assertThat(move.run("--start-over", "--topics", "over-foreign").failed())
+                .containsExactly("ERROR");
+        assertThat(MoveRun.topics(to)).contains("over-foreign");
+
+        move.run("--start-over", "--topics", "over-foreign,over-recreated", "--yes")
+                .caughtUp();
+        move.run("--finish").finished();
+        assertMoved(from, to, "over-foreign", "over-recreated", "over-well");
+    }
+
+    @Test
+    void aTrialCommitNeedsForceAndALateWriteIsReported() {
+        fill(from, "late");
+        MoveRun.commit(from, "late", "late", 2);
+        MoveRun move = MoveRun.fresh("late");
+        move.begin(from, to, "late").caughtUp();
+        MoveRun.commit(to, "late", "late", 4);
+
+        assertThat(move.run("--finish").failed()).containsExactly("HANDOVER_TRIAL_COMMITS");
+        move.run("--finish", "--force").finished();
+        assertThat(MoveRun.committed(to, "late")).isEqualTo(MoveRun.committed(from, "late"));
+
+        Fill.one(from, "late");
+        assertThat(move.run("--finish").failed()).containsExactly("SOURCE_CHANGED");
+        move.run("--start-over", "--topics", "late", "--yes", "--finish").finished();
+        assertMoved(from, to, "late");
+        assertThat(MoveRun.committed(to, "late")).isEqualTo(MoveRun.committed(from, "late"));
+
+        Fill.one(to, "late");
+        assertThat(move.run("--start-over", "--topics", "late", "--yes").failed())
+                .containsExactly("ERROR");
+    }
+}
