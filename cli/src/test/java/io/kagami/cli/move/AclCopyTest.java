@@ -16,8 +16,7 @@ import org.apache.kafka.common.resource.PatternType;
 import org.junit.jupiter.api.Test;
 
 class AclCopyTest {
-    private static final Predicate<String> OWN =
-            principal -> principal.equals(Acl.ANY_USER) || principal.equals("User:mover");
+    private static boolean isOwn(String principal) { return principal.equals(Acl.ANY_USER) || principal.equals("User:mover"); }
 
     private static Acl acl(String text) {
         String[] words = text.split(" ", -1);
@@ -55,14 +54,14 @@ class AclCopyTest {
         Set<Acl> pending = acls(
                 "ALLOW app ALL TOPIC shop-*", "ALLOW app WRITE TRANSACTIONAL_ID tx", "DENY guest WRITE TOPIC shop-a");
 
-        assertThat(AclCopy.due(pending, List.of("shop-a", "shop-b"), List.of(), OWN))
+        assertThat(AclCopy.due(pending, List.of("shop-a", "shop-b"), List.of(), AclCopyTest::isOwn))
                 .containsExactly(acl("DENY guest WRITE TOPIC shop-a"));
-        assertThat(AclCopy.due(pending, List.of("shop-b"), List.of("shop-a"), OWN))
+        assertThat(AclCopy.due(pending, List.of("shop-b"), List.of("shop-a"), AclCopyTest::isOwn))
                 .containsExactlyInAnyOrderElementsOf(acls(
                         "ALLOW app ALL TOPIC shop-a",
                         "ALLOW app WRITE TRANSACTIONAL_ID tx",
                         "DENY guest WRITE TOPIC shop-a"));
-        assertThat(AclCopy.due(pending, List.of(), List.of("shop-a", "shop-b"), OWN))
+        assertThat(AclCopy.due(pending, List.of(), List.of("shop-a", "shop-b"), AclCopyTest::isOwn))
                 .containsExactlyInAnyOrderElementsOf(pending);
     }
 
@@ -70,6 +69,6 @@ class AclCopyTest {
     void aDenyThatWouldStopTheMoveHoldsBackTheAllowsThatItRestricts() {
         Set<Acl> pending = acls("DENY * READ TOPIC a", "ALLOW app READ TOPIC *", "ALLOW app READ GROUP g");
 
-        assertThat(AclCopy.due(pending, List.of("a"), List.of(), OWN)).containsExactly(acl("ALLOW app READ GROUP g"));
+        assertThat(AclCopy.due(pending, List.of("a"), List.of(), AclCopyTest::isOwn)).containsExactly(acl("ALLOW app READ GROUP g"));
     }
 }
