@@ -41,6 +41,7 @@ record MoveRow(String codec) implements Row {
         if (lab.needsWarmUp(name())) {
             // It warms up both brokers, and the launcher creates its class-data archive.
             move(topic, records, "warm-up", lab);
+            MoveProcess.fresh(lab, topic, PARTITIONS).run("warm-up", 0, "--dry-run");
             move(topic, records, "warm-up", lab);
         }
         if (system.equals(Systems.KAGAMI)) {

@@ -70,11 +70,16 @@ public record Flow(MirrorExecutor loop) {
 
     /** Repeats a step after any failure but a {@link Halt}, for at most this long. */
     public <T> CompletableFuture<T> retry(long forMs, Supplier<? extends CompletionStage<T>> step) {
+        return retry(forMs, RETRY_MS, step);
+    }
+
+    /** @param pauseMs before the first repetition; it doubles up to the usual pause */
+    public <T> CompletableFuture<T> retry(long forMs, long pauseMs, Supplier<? extends CompletionStage<T>> step) {
         long deadlineMs = loop.elapsedMs() + forMs;
         return this.<T>on(attempt(step))
                 .exceptionallyCompose(failure -> failure instanceof Halt || loop.elapsedMs() >= deadlineMs
                         ? CompletableFuture.failedFuture(failure)
-                        : delay(RETRY_MS).thenCompose(later -> retry(deadlineMs - loop.elapsedMs(), step)));
+                        : delay(pauseMs).thenCompose(later -> retry(deadlineMs - loop.elapsedMs(), Math.min(RETRY_MS, 2 * pauseMs), step)));
     }
 
     /** See {@link Pacer#each}. The tasks may complete on any thread. */

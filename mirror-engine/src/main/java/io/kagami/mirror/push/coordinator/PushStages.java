@@ -1,4 +1,6 @@
 package io.kagami.mirror.push.coordinator;
+import java.util.Collections;
+
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -43,6 +45,8 @@ final class PushStages {
 
     /** A broker describes a new config slightly before its logs use it. */
     private static final long CONFIG_DELAY_MS = 1_000;
+
+    private static final long BUFFER_CONFIG_DELAY_MS = 150;
 
     private final PushPeers peers;
     private final Supplier<List<String>> changedTopics;
@@ -236,6 +240,18 @@ final class PushStages {
         });
     }
 
+    /** A move waits less where a late config can at most reject a write. After its handover, nothing writes before the applications have restarted. */
+    private long configDelayMs(PushedTopic topic) {
+        Push push = topic.push();
+        boolean harmless = push.stage().isReadOnly()
+                || (push.stage() == Push.Stage.PREPARING
+                        && push.target().sealBytes() == 0
+                        && Collections.disjoint(
+                                push.target().configs().forPush(peers.localConfigs(topic.name())).keySet(),
+                                TargetConfigs.ALTERING_RECORDS));
+        return peers.mirror().isBuffer() && harmless ? BUFFER_CONFIG_DELAY_MS : CONFIG_DELAY_MS;
+    }
+
     /** Completes when every broker has the configs. */
     private CompletableFuture<Void> apply(
             PushedTopic topic, TargetTopics.Topic found, Function<TargetConfigs, Map<String, String>> changes) {
@@ -254,8 +270,7 @@ final class PushStages {
                             }
                             return target.alter(topic.name(), changes.apply(configs), false);
                         }))
-                // After a move's handover, nothing writes before the applications have restarted.
-                .thenCompose(altered -> peers.flow().delay(peers.mirror().isBuffer() && topic.push().stage().isReadOnly() ? peers.pollMs() : CONFIG_DELAY_MS))
+                .thenCompose(altered -> peers.flow().delay(configDelayMs(topic)))
                 .thenCompose(later -> Tasks.all(found.brokers().stream()
                         .map(broker -> target.configs(topic.name(), broker))
                         .toList()))

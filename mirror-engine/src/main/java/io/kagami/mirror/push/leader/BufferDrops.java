@@ -46,11 +46,16 @@ final class BufferDrops {
                                 >= log.view().endOffset() - comparedOffset);
     }
 
-    /** @param verifiedOffset must be stored, so that no successor wants to compare the dropped records */
-    void drop(long verifiedOffset) {
+    /** The log start offset is durable, so it tells a successor what was compared, unless the source's deletions explain it. */
+    long droppedOffset(LeaderLog log) {
+        boolean dropped = mirror.isBuffer() && log.deletedOffset() >= 0 && log.deletedOffset() < log.view().startOffset();
+        return dropped ? log.view().startOffset() : 0;
+    }
+
+    void drop(long comparedOffset) {
         dropping = true;
         mirror.onLoop(
-                mirror.local().remove(id, Removal.below(verifiedOffset, Removal.Reason.RELAYED)),
+                mirror.local().remove(id, Removal.below(comparedOffset, Removal.Reason.RELAYED)),
                 position -> dropping = false,
                 failure -> {
                     LOG.atWarn()

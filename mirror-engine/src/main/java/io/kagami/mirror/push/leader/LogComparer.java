@@ -34,7 +34,7 @@ final class LogComparer {
     private static final int LOCAL_READ_BYTES = 256 << 10;
 
     /** Holds the local batches of a whole step, which are then read without a copy. */
-    private static final int ARENA_BYTES = FETCH_BYTES + 2 * LOCAL_READ_BYTES;
+    private static final int ARENA_BYTES = FETCH_BYTES + 4 * LOCAL_READ_BYTES;
 
     private static final int LOOK_BACK_OFFSETS = 100;
     private static final int QUOTA_PAUSE_MAX_MS = 5_000;
@@ -220,7 +220,7 @@ arenas.add(arena);
                 log.view().compactedTo(),
                 log.view().removals().endOffset(),
                 log.view()::epochAt,
-                from -> NotLocalException.await(() -> Batches.read(log, from, LOCAL_READ_BYTES, size -> take(arena, size))));
+                from -> NotLocalException.await(() -> Batches.read(log, from, arena.isDirect() ? 2 * LOCAL_READ_BYTES : LOCAL_READ_BYTES, size -> take(arena, size))));
     }
 
     /** Ends at the first difference. */

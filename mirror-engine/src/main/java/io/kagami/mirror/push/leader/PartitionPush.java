@@ -152,15 +152,15 @@ final class PartitionPush {
         if (store.stored().owner() == PushProgress.NO_OWNER) {
             inheritedFenceMs = Long.MIN_VALUE;
         }
-        if (isCurrent() && drops.areDue(store.stored().verifiedOffset())) {
-            drops.drop(store.stored().verifiedOffset());
+        if (isCurrent() && drops.areDue(compared)) {
+            drops.drop(compared);
         }
         if (writer != null && !writes) {
             writer.stop(null);
         } else if (writer != null) {
             compareOn();
             if (sweep.needsCheckpoint(confirmed)
-                    || (store.stored().verifiedOffset() < compared && (isComplete() || drops.areDue(compared)))) {
+                    || (store.stored().verifiedOffset() < compared && isComplete())) {
                 checkpoint();
             }
             if (push.hasFillers() && writer.isIdle() && loop.elapsedMs() >= retryAtMs) {
@@ -192,8 +192,9 @@ final class PartitionPush {
         long number = ++rounds;
         roundIndex = push.index();
         then(Flow.attempt(() -> {
-                    PushWriter.Checked checked = PushWriter.Checked.of(context.log(id));
-                    resume(checked.leaderEpoch());
+                    LeaderLog local = context.log(id);
+PushWriter.Checked checked = PushWriter.Checked.of(local);
+resume(local);
                     return check.read()
                             .thenCompose(log -> {
                                 seen = log;
@@ -217,12 +218,13 @@ final class PartitionPush {
     }
 
     /** A mirror raises the leader epoch when it truncates, and lowers only the stored offsets. */
-    private void resume(int leaderEpoch) {
+    private void resume(LeaderLog local) {
         PushProgress stored = store.stored();
-        boolean same = leaderEpoch == checkedEpoch;
-        checkedEpoch = leaderEpoch;
-        confirmed = same ? Math.max(confirmed, stored.confirmedOffset()) : stored.confirmedOffset();
-        compared = same ? compared : stored.verifiedOffset();
+        boolean same = local.leaderEpoch() == checkedEpoch;
+        checkedEpoch = local.leaderEpoch();
+        long dropped = drops.droppedOffset(local);
+        confirmed = Math.max(Math.max(stored.confirmedOffset(), dropped), same ? confirmed : 0);
+        compared = Math.max(dropped, same ? compared : stored.verifiedOffset());
     }
 
     private CompletableFuture<Void> claim(PushWriter.Checked checked) {
