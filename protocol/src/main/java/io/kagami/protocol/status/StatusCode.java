@@ -1088,7 +1088,7 @@ public enum StatusCode {
     // The plan of a push
     PUSH_CREATES(
             DIFFERS,
-            "the topic is created on the target (partitions: {partitions}, replication factor: {replicas})< with {configs}>"),
+            "the topic is created< on the {side}> (partitions: {partitions}, replication factor: {replicas})< with {configs}>"),
     PUSH_ORIGIN(DIFFERS, "this cluster's topic has not come from the target, but was {origin}"),
     UNDO_NOTHING(DIFFERS, "Kagami keeps nothing that the source's topic has lost", Remedy.UNDO_TO_POINT),
     UNDO_OF_STOPPED(

@@ -182,7 +182,7 @@ final class HandoverCommand implements Runnable {
                 })
                 .thenCompose(configs -> {
                     Map<String, String> changes =
-                            configs.afterHandover(topic.push().configBaseline(), peers.localConfigs(topic.name()));
+                            peers.finalConfigs(topic.name(), configs, topic.push().configBaseline(), peers.localConfigs(topic.name()));
                     return peers.topics().alter(topic.name(), changes, true).thenRun(() -> {
                         operation.advance(State.CHECKING, 0, notices.size());
                         notices.get(topic.name()).addAll(peers.foreignConfigs(topic, configs));

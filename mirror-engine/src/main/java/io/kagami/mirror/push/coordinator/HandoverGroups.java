@@ -149,7 +149,7 @@ final class HandoverGroups {
 
     /** Names the groups that were tried on the target of a relay. Their real progress is on the source. */
     CompletableFuture<Optional<Notice>> trialCommits() {
-        if (topics.stream().noneMatch(this::wasRelayed)) {
+        if (topics.stream().noneMatch(peers::wasRelayed)) {
             return completedFuture(Optional.empty());
         }
         HandoverGroups probe = new HandoverGroups(peers, topics);
@@ -161,23 +161,12 @@ final class HandoverGroups {
     private Optional<Notice> trials() {
         Set<String> groups = new TreeSet<>();
         topics.stream()
-                .filter(this::wasRelayed)
+                .filter(peers::wasRelayed)
                 .forEach(topic -> groups.addAll(outcome(topic).changed()));
         return PushResults.naming(StatusCode.HANDOVER_TRIAL_COMMITS, groups).findAny();
     }
 
-    /** Whether its push has begun before its stop. */
-    private boolean wasRelayed(String topic) {
-        return mirror.cluster()
-                .topic(topic)
-                .filter(local -> local.role().isRelayed()
-                        || (local.role().isStopped()
-                                && mirror.pushed(topic)
-                                        .filter(found -> found.push().id() < local.desiredIndex())
-                                        .isPresent()))
-                .isPresent();
-    }
-
+    
     /**
      * Completes with what keeps the groups from moving. Unless it is forced, nothing is committed while a group has members here, and it fails if
      * an offset changes meanwhile.
@@ -370,7 +359,7 @@ final class HandoverGroups {
         Outcome outcome = outcome(topic.name());
         SeenOffset seen = seen(topic, key, found);
         boolean changed = found != seen.offset() && found != seen.replacement();
-        boolean relayed = wasRelayed(topic.name());
+        boolean relayed = peers.wasRelayed(topic.name());
         if (found >= 0 && found != own && !(relayed && force)) {
             // A frozen cluster and an undo return an earlier state, which includes the offsets that were only synced.
             if (!relayed

@@ -89,6 +89,20 @@ record PushPeers(
         return mirror.destinationConfigs(mirror.cluster().configs().overrides(topic));
     }
 
+    /** Whether the topic's push has begun before its stop. */
+    boolean wasRelayed(String topic) {
+        long pushId = mirror.pushed(topic).map(found -> found.push().id()).orElse(Long.MAX_VALUE);
+        return mirror.cluster()
+                .topic(topic)
+                .filter(local -> local.role().isRelayed() || (local.role().isStopped() && pushId < local.desiredIndex()))
+                .isPresent();
+    }
+
+    /** The changes that a handover makes to these configs of the target. */
+    Map<String, String> finalConfigs(String topic, TargetConfigs current, TargetConfigs.Baseline baseline, DestinationConfigs local) {
+        return wasRelayed(topic) ? current.afterRelay(baseline, local) : current.afterHandover(baseline, local);
+    }
+
     /** Names what somebody else has set on the target during the push. */
     List<Notice> foreignConfigs(PushedTopic topic, TargetConfigs current) {
         Map<String, String> changed =

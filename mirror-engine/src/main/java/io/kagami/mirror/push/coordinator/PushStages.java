@@ -220,7 +220,7 @@ final class PushStages {
         return peers.targetOf(topic)
                 .thenCompose(found -> rememberCarriedOver(topic, found, local)
                         .thenCompose(
-                                baseline -> apply(topic, found, configs -> configs.afterHandover(baseline, local))))
+                                baseline -> apply(topic, found, configs -> peers.finalConfigs(topic.name(), configs, baseline, local))))
                 .whenComplete((restored, failure) -> {
                     busy.remove(topic.name());
                     advance(topic.name());
@@ -231,7 +231,7 @@ final class PushStages {
             PushedTopic topic, TargetTopics.Topic found, DestinationConfigs local) {
         TargetConfigs.Baseline baseline = topic.push().configBaseline();
         return peers.topics().configs(topic.name(), found.controller()).thenCompose(configs -> {
-            List<String> unknown = baseline.unknown(configs.afterHandover(baseline, local));
+            List<String> unknown = baseline.unknown(peers.finalConfigs(topic.name(), configs, baseline, local));
             TargetMemory memory = peers.memory(topic.name()).plusCarriedOver(unknown);
             return unknown.isEmpty()
                     ? completedFuture(baseline)

@@ -249,7 +249,7 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
 
     /** The changes that end a push without a handover. */
     public Map<String, String> afterPush(Baseline baseline, DestinationConfigs local) {
-        return restore(baseline, local, key -> false);
+        return restore(baseline, local, key -> false, false);
     }
 
     /** The configs that the end of the push would leave. */
@@ -297,10 +297,15 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
 
     /** The changes of a handover: the original configs, except where applications have had other ones on this cluster. */
     public Map<String, String> afterHandover(Baseline baseline, DestinationConfigs local) {
-        return restore(baseline, local, key -> isCarriedOver(key, local));
+        return restore(baseline, local, key -> isCarriedOver(key, local), false);
     }
 
-    private Map<String, String> restore(Baseline baseline, DestinationConfigs local, Predicate<String> carriedOver) {
+    /** As {@link #afterHandover}, but an override stays one where the target's default has its value, because that default may change. */
+    public Map<String, String> afterRelay(Baseline baseline, DestinationConfigs local) {
+        return restore(baseline, local, key -> isCarriedOver(key, local), true);
+    }
+
+    private Map<String, String> restore(Baseline baseline, DestinationConfigs local, Predicate<String> carriedOver, boolean keepsOverrides) {
         Map<String, String> changes = new TreeMap<>();
         values.forEach((key, now) -> {
             TargetConfigs before = isChangedByPush(key)
@@ -308,7 +313,7 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
                                     && (baseline.hasCarriedOver(key, now) || baseline.isSetBySweep(key, now, local)))
                     ? baseline.original()
                     : this;
-            String wanted = carriedOver.test(key) && !local.value(key).equals(before.values.get(key))
+            String wanted = carriedOver.test(key) && (!local.value(key).equals(before.values.get(key)) || (keepsOverrides && local.overrides().containsKey(key)))
                     ? local.value(key)
                     : before.override(key);
             if (!Objects.equals(wanted, override(key))) {

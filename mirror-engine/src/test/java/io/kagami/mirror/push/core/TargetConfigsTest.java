@@ -113,4 +113,17 @@ class TargetConfigsTest {
                         .overrides())
                 .isEqualTo(overrides);
     }
+
+    @Test
+    void aRelayKeepsAnOverrideThatEqualsTheDefaultOfTheTarget() {
+        TargetConfigs before = target(Map.of());
+        Map<String, String> overrides = Map.of("retention.ms", before.values().get("retention.ms"));
+        DestinationConfigs local = local(overrides);
+        TargetConfigs pushed = altered(before, before.forPush(local));
+
+        Map<String, String> changes = pushed.afterRelay(new TargetConfigs.Baseline(before.original(), List.of()), local);
+
+        assertThat(altered(pushed, changes).overrides()).isEqualTo(overrides);
+        assertThat(afterHandover(before, local)).isEmpty();
+    }
 }
