@@ -57,6 +57,12 @@ final class PushFaults {
         armed.add(() -> start(event));
     }
 
+    /** Starts the fault at once, because a sweep sends few writes. One that concerns a write waits for the next. */
+    void strike(Mix.Event event) {
+        WriteFault fault = start(event);
+        armed.add(() -> fault);
+    }
+
     void armHazard() {
         armed.add(this::startHazard);
     }

@@ -1,4 +1,6 @@
 package io.kagami.sim.push;
+import io.kagami.mirror.push.core.Push;
+
 
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
@@ -112,6 +114,9 @@ public final class PushSwarm {
         world.commitOnTarget(BYSTANDER, bystanderOffset);
         world.source.configs.get(TOPIC).put("min.insync.replicas", "2");
         world.configs.put("min.insync.replicas", "2");
+        if (fills && random.nextInt(4) > 0) {
+            disturbSweep();
+        }
         int rounds = random.nextInt(1, 3);
         for (int round = 1; round <= rounds; round++) {
             if (round == rounds && mix.hazard() != Mix.Hazard.NONE) {
@@ -120,12 +125,9 @@ public final class PushSwarm {
             for (int left = random.nextInt(1, 4); left > 0; left--) {
                 faults.arm(Mix.pick(random, mix.events()));
             }
-            if (fills && random.nextBoolean()) {
-                // The requests that set the configs of a sweep start faults too.
-                faults.aimAtHandover();
-            }
+            
             write(8).join();
-            world.mirror.run(fills ? random.nextInt(15_000) : 500);
+            world.mirror.run(500);
             faults.end();
             awaitPushedOrRepair();
         }
@@ -138,6 +140,16 @@ public final class PushSwarm {
         reached(Outcome.COMPACTION_GAP, world.audit(0).hasCompactionGap());
         reached(Outcome.EXPIRED_PRODUCER, world.target.expiries > 0);
         reached(Outcome.DROPPED_APPEND, world.target.droppedAppends > 0);
+    }
+
+    private void disturbSweep() {
+        CompletableFuture<Void> writes = write(4);
+        Push.Stage stage = Mix.pick(random, List.of(Push.Stage.MEASURING, Push.Stage.SEALING, Push.Stage.SWEEPING));
+        world.mirror.await("the stage " + stage, () -> world.mirror.topic(TOPIC).push().stage() == stage);
+        world.mirror.run(random.nextInt(1, 1_500));
+        faults.strike(Mix.pick(random, List.of(Mix.pick(random, mix.events()), Mix.pick(random, mix.events()), Mix.Event.PAUSE_AND_RESUME, Mix.Event.KILL)));
+        writes.join();
+        faults.end();
     }
 
     private void startPush(Runnable beforeStep) {

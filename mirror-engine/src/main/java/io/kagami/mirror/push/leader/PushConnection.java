@@ -1,4 +1,7 @@
 package io.kagami.mirror.push.leader;
+import java.util.LinkedHashMap;
+import java.util.stream.Collectors;
+
 
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.loop.Halt;
@@ -56,6 +59,34 @@ final class PushConnection {
             Errors.UNSUPPORTED_FOR_MESSAGE_FORMAT);
 
     private record Sent(PushWriter writer, Write write) {}
+
+    /** What the markers of one entry of a request have in common. The target appends and awaits those together. */
+    private record Sender(String topic, long producerId, short producerEpoch, int generation) {
+        static Sender of(PushWriter writer) {
+            return new Sender(writer.at().topic(), writer.target().producerId(), writer.producerEpoch(), writer.generation());
+        }
+
+        /** An entry has at most one marker for each partition. */
+        List<WritableTxnMarker> aborts(List<Sent> runs) {
+            List<List<Integer>> entries = new ArrayList<>();
+            for (Sent run : runs) {
+                for (int i = 0; i < run.write().count(); i++) {
+                    if (i == entries.size()) {
+                        entries.add(new ArrayList<>());
+                    }
+                    entries.get(i).add(run.writer().at().partition());
+                }
+            }
+            return entries.stream()
+                    .map(partitions -> new WritableTxnMarker()
+                            .setProducerId(producerId)
+                            .setProducerEpoch(producerEpoch)
+                            .setCoordinatorEpoch(generation)
+                            .setTransactionResult(false)
+                            .setTopics(List.of(new WritableTxnMarkerTopic().setName(topic).setPartitionIndexes(partitions))))
+                    .toList();
+        }
+    }
 
     private final PushContext context;
     private final CompletableFuture<Connection> opened;
@@ -198,18 +229,9 @@ final class PushConnection {
     /** The response has no offsets, and merges the errors of a partition's markers. Kafka serves the ListOffsets behind it only afterwards. */
     private CompletableFuture<Function<Sent, Long>> writeMarkers(List<Sent> runs) {
         WriteTxnMarkersRequestData request = new WriteTxnMarkersRequestData();
-        for (Sent each : runs) {
-            PartitionName at = each.writer().at();
-            WritableTxnMarker abort = new WritableTxnMarker()
-                    .setProducerId(each.writer().target().producerId())
-                    .setProducerEpoch(each.writer().producerEpoch())
-                    .setCoordinatorEpoch(each.writer().generation())
-                    .setTransactionResult(false)
-                    .setTopics(List.of(new WritableTxnMarkerTopic()
-                            .setName(at.topic())
-                            .setPartitionIndexes(List.of(at.partition()))));
-            request.markers().addAll(Collections.nCopies((int) each.write().count(), abort));
-        }
+        runs.stream()
+                .collect(Collectors.groupingBy(each -> Sender.of(each.writer()), LinkedHashMap::new, Collectors.toList()))
+                .forEach((sender, own) -> request.markers().addAll(sender.aborts(own)));
         CompletableFuture<WriteTxnMarkersResponseData> written = send(request, WriteTxnMarkersResponseData.class);
         List<PartitionName> partitions =
                 runs.stream().map(each -> each.writer().at()).toList();
