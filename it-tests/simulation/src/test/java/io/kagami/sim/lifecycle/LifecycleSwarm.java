@@ -251,9 +251,21 @@ public final class LifecycleSwarm {
             if (brief) {
                 swarm.runBrief();
             } else {
-                swarm.run(new UserEvents(swarm.world, seed));
+                swarm.run(new UserEvents(swarm.world, seed), Optional.empty());
             }
             tally.add(seed, swarm.cutFacts());
+        });
+    }
+
+    /** An ordinary seed, in which a second mirror pushes the topics to another cluster. */
+    static long runRelayed(long seed, Consumer<Relays.Fact> facts) {
+        return World.run(seed, simulated -> {
+            Mix mix = Mix.draw(seed, simulated.scheduler().newRandom());
+            simulated.describe(mix.toString());
+            LifecycleSwarm swarm = new LifecycleSwarm(new LifecycleWorld(simulated, mix, outcome -> {}), false);
+            swarm.run(
+                    new UserEvents(swarm.world, seed),
+                    Optional.of(new Relays(swarm.world, swarm.history, swarm.commands, swarm.remedies, facts)));
         });
     }
 
@@ -328,7 +340,7 @@ public final class LifecycleSwarm {
         Health.awaitRecovery(world.simulated);
     }
 
-    private void run(UserEvents users) {
+    private void run(UserEvents users, Optional<Relays> relays) {
         Optional<Mistakes> mistakes = mix.mistakes()
                 ? Optional.of(new Mistakes(world, commands, faults, false, fate -> {}))
                 : Optional.empty();
@@ -345,6 +357,7 @@ public final class LifecycleSwarm {
                 startFaults(FAULTS_MS);
             }
             users.step();
+            relays.ifPresent(each -> each.step(topic, faultsRun));
             step();
             mistakes.ifPresent(Mistakes::step);
         }
@@ -360,6 +373,7 @@ public final class LifecycleSwarm {
         commands.apply(Map.of(), false);
         for (String name : LifecycleWorld.TOPICS) {
             finish(name, Remedies.Goal.EITHER);
+            relays.ifPresent(each -> each.check(name));
             finish(
                     name,
                     world.role(name) == Role.WRITABLE || random.nextBoolean()
@@ -369,6 +383,7 @@ public final class LifecycleSwarm {
         faults.corruption().audit();
         mistakes.ifPresent(Mistakes::check);
         users.finish();
+        relays.ifPresent(Relays::handOver);
         if (world.oldNode != null && world.isUpgraded()) {
             world.outcomes.accept(Outcome.UPGRADE);
         }

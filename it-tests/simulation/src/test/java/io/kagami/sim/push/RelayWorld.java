@@ -14,6 +14,7 @@ import io.kagami.sim.mirror.TargetWorld;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.Target;
+import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
 import java.util.List;
 import java.util.Map;
@@ -35,10 +36,9 @@ final class RelayWorld extends TargetWorld {
     /** Of the mirror that pushes to the new one. */
     final Operator to;
 
-    private RelayWorld(World simulated, int nodes, Map<String, String> settings) {
+    RelayWorld(World simulated, int nodes, Map<String, String> settings) {
         super(simulated, nodes, settings);
-        this.next = new Source(simulated, 3);
-        next.clusterId = "next-cluster";
+        this.next = source.newCluster("next-cluster");
         next.holes = 0;
         this.nextTarget = new Target(next);
         this.from = mirror.operator;
@@ -100,6 +100,17 @@ final class RelayWorld extends TargetWorld {
         assertIdentical();
     }
 
+    /** Of all topics but the internal ones on a single node; 0 while it is down. */
+    long bufferedBytes() {
+        Node node = simulated.nodes().get(0);
+        return !node.ready()
+                ? 0
+                : node.partitions().all().stream()
+                        .filter(log -> !log.topic().startsWith("__") && log.readable())
+                        .mapToLong(log -> log.view().sizeInBytes())
+                        .sum();
+    }
+
     static List<Long> ends(Source cluster) {
         return cluster.topics.containsKey(TOPIC)
                 ? cluster.logs(TOPIC).stream().map(log -> log.end).toList()
@@ -121,10 +132,22 @@ final class RelayWorld extends TargetWorld {
                 .tailMap(log.start);
     }
 
+    /** Of the first partition, with the records below its log start offset. */
+    Map<Long, SimpleRecord> everVisible(Source cluster) {
+        return PushAudit.visible(cluster.log(TOPIC, 0).history.values().stream()
+                .map(SourceLog.Batch::decode)
+                .toList());
+    }
+
     /** Of the first partition, or -1. */
     long offsetOnNext() {
+        return offset(next, GROUP, 0);
+    }
+
+    /** Returns -1 if the group has none. */
+    static long offset(Source cluster, String group, int partition) {
         GroupPosition commit =
-                next.groups.committed.getOrDefault(GROUP, Map.of()).get(new PartitionName(TOPIC, 0));
+                cluster.groups.committed.getOrDefault(group, Map.of()).get(new PartitionName(TOPIC, partition));
         return commit == null ? -1 : commit.offset();
     }
 }
