@@ -67,7 +67,11 @@ public final class OperationAudit {
     }
 
     public List<StoredOperation> running() {
-        return auditor.image().operations().of(MirrorWorld.MIRROR).stream()
+        return running(MirrorWorld.MIRROR);
+}
+
+public List<StoredOperation> running(String mirror) {
+return auditor.image().operations().of(mirror).stream()
                 .filter(each -> !each.hasEnded())
                 .toList();
     }

@@ -24,7 +24,8 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /** One topic on its way from an old cluster to a new one. The inherited source is the old cluster. */
 final class RelayWorld extends TargetWorld {
-    static final String GROUP = "g";
+    static final String NEXT = "next";
+static final String GROUP = "g";
     static final long COMMAND_MS = 60_000;
 
     final Source next;
@@ -42,7 +43,7 @@ final class RelayWorld extends TargetWorld {
         next.holes = 0;
         this.nextTarget = new Target(next);
         this.from = mirror.operator;
-        this.to = new Operator(simulated, "next", mirror.auditor);
+        this.to = new Operator(simulated, NEXT, mirror.auditor);
         source.create(TOPIC, PARTITIONS);
     }
 
