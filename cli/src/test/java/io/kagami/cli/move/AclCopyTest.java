@@ -7,7 +7,6 @@ import io.kagami.protocol.acl.AclResource;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
@@ -16,7 +15,9 @@ import org.apache.kafka.common.resource.PatternType;
 import org.junit.jupiter.api.Test;
 
 class AclCopyTest {
-    private static boolean isOwn(String principal) { return principal.equals(Acl.ANY_USER) || principal.equals("User:mover"); }
+    private static boolean isOwn(String principal) {
+        return principal.equals(Acl.ANY_USER) || principal.equals("User:mover");
+    }
 
     private static Acl acl(String text) {
         String[] words = text.split(" ", -1);
@@ -69,6 +70,7 @@ class AclCopyTest {
     void aDenyThatWouldStopTheMoveHoldsBackTheAllowsThatItRestricts() {
         Set<Acl> pending = acls("DENY * READ TOPIC a", "ALLOW app READ TOPIC *", "ALLOW app READ GROUP g");
 
-        assertThat(AclCopy.due(pending, List.of("a"), List.of(), AclCopyTest::isOwn)).containsExactly(acl("ALLOW app READ GROUP g"));
+        assertThat(AclCopy.due(pending, List.of("a"), List.of(), AclCopyTest::isOwn))
+                .containsExactly(acl("ALLOW app READ GROUP g"));
     }
 }
