@@ -77,20 +77,9 @@ final class PushFaults {
     }
 
     private WriteFault onRequest(ApiMessage request) {
-        int written = -1;
-        if (request instanceof ProduceRequestData produce) {
-            written =
-                    produce.topicData().iterator().next().partitionData().get(0).index();
-        } else if (request instanceof WriteTxnMarkersRequestData markers
-                && markers.markers().get(0).topics().get(0).name().equals(TOPIC)) {
-            written =
-                    markers.markers().get(0).topics().get(0).partitionIndexes().get(0);
-        }
+        int written = writtenPartition(request);
         boolean writes = world.target.find(TOPIC, written) != null;
-        boolean handsOver = inHandover
-                && (request instanceof OffsetCommitRequestData
-                        || request instanceof IncrementalAlterConfigsRequestData
-                        || request instanceof DescribeGroupsRequestData);
+        boolean handsOver = inHandover && handsOver(request);
         if (armed.isEmpty() || !(writes || handsOver) || random.nextInt(handsOver ? 2 : 4) > 0) {
             return WriteFault.NONE;
         }
@@ -101,6 +90,26 @@ final class PushFaults {
             outcomes.accept(fault == WriteFault.LATE ? Outcome.LATE_WRITE : Outcome.LOST_RESPONSE);
         }
         return writes || fault == WriteFault.NONE ? fault : WriteFault.LOST_RESPONSE;
+    }
+
+    /** Returns -1 unless the request appends to the topic. */
+    static int writtenPartition(ApiMessage request) {
+        int written = -1;
+        if (request instanceof ProduceRequestData produce) {
+            written =
+                    produce.topicData().iterator().next().partitionData().get(0).index();
+        } else if (request instanceof WriteTxnMarkersRequestData markers
+                && markers.markers().get(0).topics().get(0).name().equals(TOPIC)) {
+            written =
+                    markers.markers().get(0).topics().get(0).partitionIndexes().get(0);
+        }
+        return written;
+    }
+
+    static boolean handsOver(ApiMessage request) {
+        return request instanceof OffsetCommitRequestData
+                || request instanceof IncrementalAlterConfigsRequestData
+                || request instanceof DescribeGroupsRequestData;
     }
 
     private WriteFault startHazard() {
