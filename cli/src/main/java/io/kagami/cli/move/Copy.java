@@ -160,7 +160,7 @@ final class Copy {
                 && (finishing || active.isEmpty() || !move.screen().mayPrompt())) {
             return Optional.of(failed(fatal));
         } else if (active.isEmpty()) {
-            return Optional.of(conclude(wanted));
+            return conclude(wanted);
         }
         caughtUpAtMs = Pauses.nowMs();
         return finishing ? awaitApplications(wanted, active) : awaitOperator(wanted);
@@ -275,7 +275,7 @@ final class Copy {
         if (users.isEmpty()) {
             Finish.Attempt attempt = finish.attempt(active);
             if (attempt.isDone()) {
-                return Optional.of(conclude(wanted));
+                return conclude(wanted);
             } else if (attempt.isRefused()) {
                 return Optional.of(failed(attempt.failures()));
             }
@@ -291,12 +291,19 @@ final class Copy {
                 State.FAILED, wanted, plan, users, users.isEmpty() ? stall(List.of(), List.of()) : List.of(inUse)));
     }
 
-    /** @param handedOver the open topics, which are all handed over */
-    private Outcome conclude(List<String> handedOver) {
+    /**
+ * Empty if the source has got another topic meanwhile, which must move too.
+ *
+ * @param handedOver the open topics, which are all handed over
+ */
+private Optional<Outcome> conclude(List<String> handedOver) {
         List<Finding> failures = new ArrayList<>(finish.confirm(
                 handedOver,
                 state.topicsIn(Stage.FINISHED).stream().filter(scope).toList()));
-        List<String> finished =
+        if (failures.isEmpty() && source.topics().stream().anyMatch(name -> scope.test(name) && !state.topics().containsKey(name))) {
+return Optional.empty();
+}
+List<String> finished =
                 state.topicsIn(Stage.FINISHED).stream().filter(scope).toList();
         List<String> abandoned =
                 state.topicsIn(Stage.ABANDONED).stream().filter(scope).toList();
@@ -314,9 +321,7 @@ final class Copy {
         if (failures.isEmpty() && finished.isEmpty()) {
             failures.add(Code.NO_TOPIC.of(null, "no topic of the move matches --topics"));
         }
-        return failures.isEmpty()
-                ? move.outcome(State.FINISHED, finished, plan, Users.NONE, List.of())
-                : failed(failures);
+        return Optional.of(failures.isEmpty() ? move.outcome(State.FINISHED, finished, plan, Users.NONE, List.of()) : failed(failures));
     }
 
     private boolean isOverdue(long sinceMs) {

@@ -1,4 +1,6 @@
 package io.kagami.cli.move;
+import java.util.Set;
+import java.nio.file.attribute.PosixFilePermission;
 
 import io.kagami.cli.file.FileReason;
 import io.kagami.cli.view.Json;
@@ -57,8 +59,10 @@ final class MoveDirectory implements AutoCloseable {
             MoveDirectory directory = new MoveDirectory(path.toAbsolutePath(), channel);
             directory.dropUnaccepted();
             Files.createDirectories(directory.node());
-            // The directory itself may be a mount point of another owner.
-            Files.setPosixFilePermissions(directory.node(), PosixFilePermissions.fromString("rwx------"));
+            Set<PosixFilePermission> ownerOnly = PosixFilePermissions.fromString("rwx------");
+Files.setPosixFilePermissions(directory.node(), ownerOnly);
+// The directory itself may be a mount point of another owner.
+if (Files.getOwner(path).equals(Files.getOwner(directory.node()))) { Files.setPosixFilePermissions(path, ownerOnly); }
             return directory;
         } catch (IOException e) {
             throw unusable(path, e);

@@ -307,7 +307,7 @@ final class MoveScreen {
                                 .distinct()
                                 .count()));
         Answer answer = new Answer(screen)
-                .verdict("Moved " + Numbers.of(receipts.size(), "topic") + ". Start their applications on "
+                .verdict("Moved " + Numbers.of(receipts.size(), "topic") + ". Start the applications on "
                         + outcome.target().servers() + ".")
                 .fact("Records", "compared, and equal at the same offsets")
                 .fact("Groups", "continue at the offsets that they had on the source")

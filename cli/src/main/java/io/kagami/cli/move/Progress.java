@@ -67,7 +67,9 @@ final class Progress {
                     advancedAtMs = nowMs;
                 }
             }
-            for (MirrorPartitionDescription fetched : entry.getValue().fetched()) {
+            // The node reports a cleaner that makes no progress.
+if (entry.getValue().delays().stream().anyMatch(note -> note.is(StatusCode.PUSH_SWEEPING))) { advancedAtMs = nowMs; }
+for (MirrorPartitionDescription fetched : entry.getValue().fetched()) {
                 TopicPartition partition = new TopicPartition(name, fetched.partition());
                 if (fetched.sourceStartOffset() >= 0) {
                     firstOffsets.putIfAbsent(partition, fetched.sourceStartOffset());
@@ -148,7 +150,7 @@ final class Progress {
         return caughtUp.contains(topic);
     }
 
-    /** When the target last confirmed records. */
+    /** When the target last confirmed records, or was removing fillers. */
     long advancedAtMs() {
         return advancedAtMs;
     }
