@@ -6,8 +6,12 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What the copy of some topics will take, and which of them the source's retention threatens. */
-record Forecast(List<SourceTopic> topics, long nowMs) {
+/**
+ * What the copy of some topics will take, and which of them the source's retention threatens.
+ *
+ * @param hasCleaner whether the target's cleaner is known to run, which lets cheap fillers take the gaps of compacted topics
+ */
+record Forecast(List<SourceTopic> topics, boolean hasCleaner, long nowMs) {
     /** The plan cannot measure the link without writing to the target. */
     static final long BYTES_PER_SECOND = 100_000_000;
 
@@ -16,14 +20,17 @@ record Forecast(List<SourceTopic> topics, long nowMs) {
 
     private static final long URGENT_MARGIN_MS = 3_600_000;
 
-    static PushCost cost(SourceTopic topic) {
-        return topic.partitions().stream()
-                .map(sample -> sample.cost(topic.hasPolicy("compact")))
-                .reduce(PushCost.NONE, PushCost::plus);
-    }
+    PushCost cost(SourceTopic topic) {
+boolean fillers = hasCleaner && topic.hasPolicy("compact") && topic.configs().getOrDefault("min.compaction.lag.ms", "0").equals("0");
+return cost(topic, fillers);
+}
+
+private static PushCost cost(SourceTopic topic, boolean fillers) {
+return topic.partitions().stream().map(sample -> sample.cost(fillers)).reduce(PushCost.NONE, PushCost::plus);
+}
 
     PushCost cost() {
-        return topics.stream().map(Forecast::cost).reduce(PushCost.NONE, PushCost::plus);
+        return topics.stream().map(this::cost).reduce(PushCost.NONE, PushCost::plus);
     }
 
     long durationMs() {
@@ -72,7 +79,7 @@ record Forecast(List<SourceTopic> topics, long nowMs) {
     /** Retention wins if it reaches the first record before the copy begins, or the last one before the copy ends. */
     List<Finding> retentionWarnings() {
         List<SourceTopic> urgent = urgent();
-        long urgentMs = new Forecast(urgent, nowMs).durationMs();
+        long urgentMs = new Forecast(urgent, hasCleaner, nowMs).durationMs();
         List<Finding> warnings = new ArrayList<>();
         for (SourceTopic topic : urgent) {
             long beginMs = unusedOffsetsMs(PushCost.NONE.withLeading(cost(topic).leading()));
@@ -94,7 +101,10 @@ record Forecast(List<SourceTopic> topics, long nowMs) {
         for (SourceTopic topic : topics) {
             PushCost cost = cost(topic);
             cost.overload(roundTripMs).ifPresent(notice -> warnings.add(Wording.of(topic.name(), notice)));
-            if (cost.holes() + cost.fillers() > 0) {
+            if (topic.hasPolicy("compact") && cost(topic, true).fillers() > cost.fillers()) {
+warnings.add(Wording.of(topic.name(), StatusCode.PUSH_NO_FILLERS.of(hasCleaner ? "min.compaction.lag.ms is not 0" : "the target's cleaner is off, or the target denies DESCRIBE_CONFIGS on its cluster")));
+}
+if (cost.holes() + cost.fillers() > 0) {
                 warnings.add(Wording.of(topic.name(), StatusCode.PUSH_MARKER_CLIENTS.of()));
             }
         }

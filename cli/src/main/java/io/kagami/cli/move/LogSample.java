@@ -109,9 +109,9 @@ final class LogSample {
         return oldestMs;
     }
 
-    PushCost cost(boolean compacted) {
+    PushCost cost(boolean fillers) {
         PushCost cost = new PushCost(offsets(), bytes(), start, Math.round(holes), Math.round(runs), 0)
                 .withTransactionRate(Math.round(transactionsPerSecond));
-        return compacted ? cost.withFillers() : cost;
+        return fillers ? cost.withFillers() : cost;
     }
 }

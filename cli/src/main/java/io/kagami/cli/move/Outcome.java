@@ -99,7 +99,7 @@ record Outcome(
                 plan.forecast().urgent().stream().map(SourceTopic::name).collect(Collectors.toSet());
         List<Map<String, Object>> topics = new ArrayList<>();
         for (SourceTopic topic : plan.forecast().topics()) {
-            PushCost cost = Forecast.cost(topic);
+            PushCost cost = plan.forecast().cost(topic);
             topics.add(object(
                     "topic", topic.name(),
                     "partitions", topic.partitions().size(),

@@ -1,4 +1,7 @@
 package io.kagami.cli.move;
+import io.kagami.protocol.client.admin.ConfigCalls;
+import io.kagami.protocol.client.admin.ConfigEntry;
+import io.kagami.protocol.client.admin.Result;
 
 import io.kagami.cli.move.Finding.Code;
 import io.kagami.cli.wire.Offsets;
@@ -40,6 +43,8 @@ final class Planner {
     private static final long FETCH_WAIT_MS = 30_000;
     private static final String MIN_ISR = "min.insync.replicas";
     private static final String UNCLEAN = "unclean.leader.election.enable";
+private static final String CLEANER_ENABLED = "log.cleaner.enable";
+private static final String CLEANER_THREADS = "log.cleaner.threads";
 
     private final Side source;
     private final Side target;
@@ -66,7 +71,7 @@ final class Planner {
             boolean copiesAcls,
             boolean whole) {
         Forecast forecast = new Forecast(
-                new TopicSurvey(source, refusals::add).read(metadata),
+                new TopicSurvey(source, refusals::add).read(metadata), hasCleaner(),
                 InstantSource.system().millis());
         Set<String> names = metadata.topics().keySet();
         Set<String> groups = listing.within(names).keySet();
@@ -92,7 +97,16 @@ final class Planner {
         return plan;
     }
 
-    private long roundTripMs() {
+    private boolean hasCleaner() {
+return target.metadata(List.of()).nodes().keySet().stream().allMatch(broker -> {
+String name = broker.toString();
+Result<List<ConfigEntry>> configs = target.wire().call(broker, ConfigCalls.describe(ConfigCalls.BROKER, List.of(name), List.of(CLEANER_ENABLED, CLEANER_THREADS))).get(name);
+Map<String, String> values = configs.ok() ? ConfigEntry.values(configs.value()) : Map.of();
+return !"false".equals(values.get(CLEANER_ENABLED)) && !values.getOrDefault(CLEANER_THREADS, "0").equals("0");
+});
+}
+
+private long roundTripMs() {
         long shortest = Long.MAX_VALUE;
         for (int i = 0; i < 3; i++) {
             long beganMs = Pauses.nowMs();

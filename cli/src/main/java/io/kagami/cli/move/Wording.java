@@ -25,7 +25,7 @@ final class Wording {
             StatusCode.PUSH_BACKLOG,
             StatusCode.PUSH_ADVANCES,
             StatusCode.PUSH_HOLES,
-            StatusCode.PUSH_FILLERS,
+            StatusCode.PUSH_FILLERS, StatusCode.PUSH_NO_FILLERS,
             StatusCode.PUSH_TRANSACTION_RATE,
             StatusCode.PUSH_CONFIGS,
             StatusCode.PUSH_MARKER_CLIENTS,

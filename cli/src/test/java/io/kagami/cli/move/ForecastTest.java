@@ -27,8 +27,13 @@ class ForecastTest {
     }
 
     @Test
-    void theHolesOfACompactedTopicArePricedAsFillers() {
-        assertThat(log(0, 1_000_000, 100, 0).cost(true).fillers()).isEqualTo(990_000);
+    void theHolesOfACompactedTopicArePricedAsFillersIfTheTargetCleans() {
+        List<SourceTopic> sparse = List.of(topic("sparse", 1, log(0, 1_000_000, 100, 0), Map.of("cleanup.policy", "compact")));
+Forecast withoutCleaner = new Forecast(sparse, false, NOW_MS);
+
+assertThat(new Forecast(sparse, true, NOW_MS).cost().fillers()).isEqualTo(990_000);
+assertThat(withoutCleaner.cost().holes()).isEqualTo(990_000);
+assertThat(withoutCleaner.warnings(0)).extracting(Finding::code).contains("PUSH_NO_FILLERS");
     }
 
     @Test
@@ -52,8 +57,7 @@ class ForecastTest {
                                 "compacted",
                                 1,
                                 log(0, 1_000, 1, 7 * DAY_MS),
-                                Map.of("cleanup.policy", "compact", "retention.ms", "1"))),
-                NOW_MS);
+                                Map.of("cleanup.policy", "compact", "retention.ms", "1"))), true, NOW_MS);
 
         assertThat(forecast.urgent()).extracting(SourceTopic::name).containsExactly("old", "full");
         assertThat(forecast.retentionWarnings()).isEmpty();
@@ -65,7 +69,7 @@ class ForecastTest {
         for (SourceTopic topic : List.of(
                 topic("high", 1, log(start, start + 1_000, 1, 7 * DAY_MS), A_WEEK),
                 topic("large", 1, log(0, 1_000_000_000, 1, 3_600_000), Map.of("retention.ms", "3600000")))) {
-            assertThat(new Forecast(List.of(topic), NOW_MS).retentionWarnings())
+            assertThat(new Forecast(List.of(topic), true, NOW_MS).retentionWarnings())
                     .extracting(Finding::code)
                     .containsExactly("RETENTION_MAY_WIN");
         }
