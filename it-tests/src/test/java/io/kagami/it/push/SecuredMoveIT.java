@@ -1,0 +1,174 @@
+package io.kagami.it.push;
+
+import static io.kagami.it.push.MovingApplications.COMPACTED;
+import static io.kagami.it.push.MovingApplications.PLAIN;
+import static io.kagami.it.push.MovingApplications.TRANSACTIONAL;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.it.support.Announce;
+import io.kagami.it.support.Eventually;
+import io.kagami.it.support.Fill;
+import io.kagami.it.support.FullTier;
+import io.kagami.it.support.Reading;
+import io.kagami.it.support.Seed;
+import io.kagami.it.support.Sources;
+import io.kagami.it.support.TestDirs;
+import io.kagami.it.support.security.SecuredKafka;
+import io.kagami.it.support.security.TestAcls;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** {@code kagami move} takes running applications from an older Kafka to three secured brokers, while topics change and processes are killed. */
+@FullTier
+class SecuredMoveIT {
+    private static final String LISTENER = "SECURE";
+    private static final String USER = "mover";
+    private static final String LATE = "shop-late";
+
+    /** None of these allows a write, so the source's authorizer would refuse any. */
+    private static final List<String> SOURCE_RIGHTS =
+            List.of("READ TOPIC *", "DESCRIBE_CONFIGS TOPIC *", "DESCRIBE GROUP *");
+
+    private static final List<String> TARGET_RIGHTS = List.of(
+            "READ TOPIC *",
+            "WRITE TOPIC *",
+            "CREATE TOPIC *",
+            "ALTER TOPIC *",
+            "DELETE TOPIC *",
+            "ALTER_CONFIGS TOPIC *",
+            "READ GROUP *",
+            "ALTER CLUSTER kafka-cluster");
+
+    private Path dir;
+
+    @ParameterizedTest
+    @ValueSource(strings = {"2.8.2", "3.9.1"})
+    @Timeout(value = 25, unit = TimeUnit.MINUTES)
+    void applicationsRestartOnceWithExactResults(String version) throws Exception {
+        dir = TestDirs.fresh("secured-move-" + version);
+        try (SecuredKafka source = new SecuredKafka("move-from-" + version, version);
+                SecuredKafka target = new SecuredKafka("move-to-" + version, Sources.NEWEST);
+                MovingApplications applications = new MovingApplications(dir)) {
+            startSource(source, version);
+            
+            applications.start(source.plaintext());
+            startTarget(target);
+            List<String> clusters = List.of(
+                    "--from-config", login(source, SOURCE_RIGHTS), "--to-config", login(target, TARGET_RIGHTS), "--topics", "all", "--yes");
+            applications.awaitProgress(source.plaintext());
+
+            // With --finish, the command cannot end before it is killed.
+            try (MoveRun run = move(Stream.concat(clusters.stream(), Stream.of("--finish")).toList())) {
+                run.await(() -> assertThat(Eventually.ends(target.plaintext(), List.of(PLAIN)).values()).anyMatch(end -> end > 0));
+                run.kill9();
+            }
+            try (MoveRun run = move(clusters)) {
+                Map<?, ?> result = run.awaitExit(3, "CAUGHT_UP");
+                assertThat(result.get("activeGroups")).isEqualTo(MovingApplications.GROUPS);
+            }
+
+            int killed;
+            try (MoveRun run = move(List.of("--finish"))) {
+                run.await(applications.copyAdvances(source.plaintext(), target.plaintext()));
+                applications.create(source.plaintext(), LATE, 2, Map.of("retention.ms", "864000000"));
+                
+                applications.grow(source.plaintext(), PLAIN, 5);
+                run.await(applications.copyAdvances(source.plaintext(), target.plaintext()));
+
+                killed = Fill.get(target.admin().describeTopics(List.of(TRANSACTIONAL)).allTopicNames())
+                        .get(TRANSACTIONAL).partitions().get(0).leader().id();
+                Announce.say("Killing broker " + killed + " of the target");
+                target.process().kill(killed);
+                run.await(applications.copyAdvances(source.plaintext(), target.plaintext()));
+                run.kill9();
+            }
+            applications.grow(source.plaintext(), TRANSACTIONAL, 4);
+
+            Map<String, Object> left;
+            try (MoveRun run = move(List.of("--finish"))) {
+                target.process().resume(killed);
+                applications.awaitProgress(source.plaintext());
+                run.await(applications.copyAdvances(source.plaintext(), target.plaintext()));
+                applications.stop();
+                // This read waits for the markers of the last transactions.
+                VisibleRecord.read(source.plaintext(), applications.topics());
+                left = state(source, applications.topics());
+                Map<?, ?> result = run.awaitExit(0, "FINISHED");
+                assertThat(result.get("topics")).isEqualTo(applications.topics().stream().sorted().toList());
+            }
+
+            List<VisibleRecord> records = VisibleRecord.read(source.plaintext(), applications.topics());
+            VisibleRecord.assertSame(VisibleRecord.read(target.plaintext(), applications.topics()), records);
+            assertThat(state(target, applications.topics())).isEqualTo(left);
+            Announce.say(records.size() + " records are equal; " + left);
+
+            applications.restart(target.plaintext());
+            applications.awaitProgress(target.plaintext());
+            applications.finishAndAssertExact(target.plaintext());
+            assertThat(state(source, applications.topics())).isEqualTo(left);
+        }
+    }
+
+    private static void startSource(SecuredKafka source, String version) {
+        source.scramListener(LISTENER);
+        source.configure(MovingApplications.SOURCE_CONFIG);
+        if (version.startsWith("2.")) {
+            source.configure(Map.of("authorizer.class.name", "kafka.security.authorizer.AclAuthorizer", "super.users", "User:ANONYMOUS"));
+        }
+        source.start();
+    }
+
+    private static void startTarget(SecuredKafka target) {
+        target.scramListener(LISTENER);
+        target.configure(Map.of("default.replication.factor", "3", "min.insync.replicas", "2"));
+        target.startCluster(3);
+    }
+
+    /** Returns the client file of a user with only these rights. */
+    private String login(SecuredKafka kafka, List<String> rights) throws Exception {
+        TestAcls.create(kafka.admin(), rights.stream().map(right -> "ALLOW " + USER + " " + right).toArray(String[]::new));
+        return kafka.scramClient(LISTENER, USER).write(dir).toString();
+    }
+
+    
+    
+
+    
+
+    private MoveRun move(List<String> arguments) throws IOException {
+        return new MoveRun(dir, List.of(), Stream.concat(Stream.of("--dir", dir.resolve("move").toString()), arguments.stream()).toList());
+    }
+
+    
+    
+
+    /** The offsets of the topics and groups, and the topics' configs. */
+    private static Map<String, Object> state(SecuredKafka kafka, List<String> topics) {
+        Map<String, Object> state = new TreeMap<>(TopicConfigs.read(kafka.plaintext(), topics));
+        state.putAll(Eventually.ends(kafka.plaintext(), topics));
+        try (KafkaConsumer<byte[], byte[]> consumer = Reading.consumer(kafka.plaintext(), Map.of())) {
+            consumer.beginningOffsets(topics.stream()
+                            .flatMap(topic -> consumer.partitionsFor(topic).stream())
+                            .map(info -> new TopicPartition(info.topic(), info.partition()))
+                            .toList())
+                    .forEach((partition, start) -> state.put("start of " + partition, start));
+        }
+        for (String group : MovingApplications.GROUPS) {
+            Fill.get(kafka.admin().listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata())
+                    .forEach((partition, offset) -> state.put(group + " in " + partition, offset.offset() + " " + offset.metadata()));
+        }
+        return state;
+    }
+}
