@@ -122,7 +122,7 @@ class LargeMoveIT {
         List<String> arguments = List.of(
                 "--from", source.bootstrap(), "--to", target.bootstrap(), "--topics", "all", "--dir", dir.toString(), "--yes", "--finish");
         Path logs = TestDirs.fresh(dir.getFileName() + "-output");
-        try (MoveRun run = new MoveRun(logs, launcher, arguments)) {
+        try (RunningMove run = new RunningMove(logs, launcher, arguments)) {
             LongSummaryStatistics bytes = new LongSummaryStatistics();
             LongSummaryStatistics rss = new LongSummaryStatistics();
             long beganNanos = System.nanoTime();
@@ -149,7 +149,7 @@ class LargeMoveIT {
     }
 
     /** 0 if the process has ended, or the system does not tell. */
-    private static long peakRss(MoveRun run) {
+    private static long peakRss(RunningMove run) {
         try {
             return PEAK_RSS.matcher(Files.readString(Path.of("/proc/" + run.pid() + "/status")))
                     .results()

@@ -72,6 +72,6 @@ class RelayIT {
     }
 
     private static void awaitCopy(MovingApplications applications, SourceKafka source, SourceKafka target) {
-        Eventually.within(MoveRun.PATIENCE).pollInterval(Duration.ofMillis(500)).ignoreExceptions().untilAsserted(applications.copyAdvances(source.bootstrap(), target.bootstrap()));
+        Eventually.within(RunningMove.PATIENCE).pollInterval(Duration.ofMillis(500)).ignoreExceptions().untilAsserted(applications.copyAdvances(source.bootstrap(), target.bootstrap()));
     }
 }

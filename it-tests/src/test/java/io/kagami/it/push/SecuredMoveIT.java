@@ -70,17 +70,17 @@ class SecuredMoveIT {
             applications.awaitProgress(source.plaintext());
 
             // With --finish, the command cannot end before it is killed.
-            try (MoveRun run = move(Stream.concat(clusters.stream(), Stream.of("--finish")).toList())) {
+            try (RunningMove run = move(Stream.concat(clusters.stream(), Stream.of("--finish")).toList())) {
                 run.await(() -> assertThat(Eventually.ends(target.plaintext(), List.of(PLAIN)).values()).anyMatch(end -> end > 0));
                 run.kill9();
             }
-            try (MoveRun run = move(clusters)) {
+            try (RunningMove run = move(clusters)) {
                 Map<?, ?> result = run.awaitExit(3, "CAUGHT_UP");
                 assertThat(result.get("activeGroups")).isEqualTo(MovingApplications.GROUPS);
             }
 
             int killed;
-            try (MoveRun run = move(List.of("--finish"))) {
+            try (RunningMove run = move(List.of("--finish"))) {
                 run.await(applications.copyAdvances(source.plaintext(), target.plaintext()));
                 applications.create(source.plaintext(), LATE, 2, Map.of("retention.ms", "864000000"));
                 
@@ -97,7 +97,7 @@ class SecuredMoveIT {
             applications.grow(source.plaintext(), TRANSACTIONAL, 4);
 
             Map<String, Object> left;
-            try (MoveRun run = move(List.of("--finish"))) {
+            try (RunningMove run = move(List.of("--finish"))) {
                 target.process().resume(killed);
                 applications.awaitProgress(source.plaintext());
                 run.await(applications.copyAdvances(source.plaintext(), target.plaintext()));
@@ -147,8 +147,8 @@ class SecuredMoveIT {
 
     
 
-    private MoveRun move(List<String> arguments) throws IOException {
-        return new MoveRun(dir, List.of(), Stream.concat(Stream.of("--dir", dir.resolve("move").toString()), arguments.stream()).toList());
+    private RunningMove move(List<String> arguments) throws IOException {
+        return new RunningMove(dir, List.of(), Stream.concat(Stream.of("--dir", dir.resolve("move").toString()), arguments.stream()).toList());
     }
 
     

@@ -17,7 +17,7 @@ import java.util.Map;
 import org.awaitility.core.ThrowingRunnable;
 
 /** One run of the distribution's {@code kagami move --json}, in the background. */
-final class MoveRun implements AutoCloseable {
+final class RunningMove implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofMinutes(8);
 
     private final Process process;
@@ -28,7 +28,7 @@ final class MoveRun implements AutoCloseable {
      * @param logs receives what the command prints
      * @param launcher a command that ends by executing its further arguments, or empty
      */
-    MoveRun(Path logs, List<String> launcher, List<String> arguments) throws IOException {
+    RunningMove(Path logs, List<String> launcher, List<String> arguments) throws IOException {
         List<String> command = new ArrayList<>(launcher);
         command.addAll(List.of(Checkout.distribution().resolve("bin/kagami").toString(), "move", "--json"));
         command.addAll(arguments);
