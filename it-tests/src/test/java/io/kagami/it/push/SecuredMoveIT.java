@@ -1,4 +1,7 @@
 package io.kagami.it.push;
+import io.kagami.it.support.Checkout;
+import java.util.regex.Pattern;
+import java.util.Locale;
 
 import static io.kagami.it.push.MovingApplications.COMPACTED;
 import static io.kagami.it.push.MovingApplications.PLAIN;
@@ -37,19 +40,6 @@ class SecuredMoveIT {
     private static final String USER = "mover";
     private static final String LATE = "shop-late";
 
-    /** None of these allows a write, so the source's authorizer would refuse any. */
-    private static final List<String> SOURCE_RIGHTS =
-            List.of("READ TOPIC *", "DESCRIBE_CONFIGS TOPIC *", "DESCRIBE GROUP *");
-
-    private static final List<String> TARGET_RIGHTS = List.of(
-            "READ TOPIC *",
-            "WRITE TOPIC *",
-            "CREATE TOPIC *",
-            "ALTER TOPIC *",
-            "DELETE TOPIC *",
-            "ALTER_CONFIGS TOPIC *",
-            "READ GROUP *",
-            "ALTER CLUSTER kafka-cluster");
 
     private Path dir;
 
@@ -58,6 +48,9 @@ class SecuredMoveIT {
     @Timeout(value = 25, unit = TimeUnit.MINUTES)
     void applicationsRestartOnceWithExactResults(String version) throws Exception {
         dir = TestDirs.fresh("secured-move-" + version);
+        assertThat(rights("Source"))
+                .as("rights with which the source's authorizer refuses every write and commit")
+                .isSubsetOf("READ TOPIC *", "DESCRIBE_CONFIGS TOPIC *", "DESCRIBE GROUP *", "DESCRIBE CLUSTER kafka-cluster");
         try (SecuredKafka source = new SecuredKafka("move-from-" + version, version);
                 SecuredKafka target = new SecuredKafka("move-to-" + version, Sources.NEWEST);
                 MovingApplications applications = new MovingApplications(dir)) {
@@ -66,7 +59,7 @@ class SecuredMoveIT {
             applications.start(source.plaintext());
             startTarget(target);
             List<String> clusters = List.of(
-                    "--from-config", login(source, SOURCE_RIGHTS), "--to-config", login(target, TARGET_RIGHTS), "--topics", "all", "--yes");
+                    "--from-config", login(source, "Source"), "--to-config", login(target, "Target"), "--topics", "all", "--yes");
             applications.awaitProgress(source.plaintext());
 
             // With --finish, the command cannot end before it is killed.
@@ -97,6 +90,7 @@ class SecuredMoveIT {
             applications.grow(source.plaintext(), TRANSACTIONAL, 4);
 
             Map<String, Object> left;
+ Map<String, Map<String, String>> configs = TopicConfigs.read(source.plaintext(), applications.topics());
             try (RunningMove run = move(List.of("--finish"))) {
                 target.process().resume(killed);
                 applications.awaitProgress(source.plaintext());
@@ -104,20 +98,22 @@ class SecuredMoveIT {
                 applications.stop();
                 // This read waits for the markers of the last transactions.
                 VisibleRecord.read(source.plaintext(), applications.topics());
-                left = state(source, applications.topics());
+                left = offsets(source, applications.topics());
                 Map<?, ?> result = run.awaitExit(0, "FINISHED");
                 assertThat(result.get("topics")).isEqualTo(applications.topics().stream().sorted().toList());
             }
 
             List<VisibleRecord> records = VisibleRecord.read(source.plaintext(), applications.topics());
             VisibleRecord.assertSame(VisibleRecord.read(target.plaintext(), applications.topics()), records);
-            assertThat(state(target, applications.topics())).isEqualTo(left);
+            assertThat(offsets(target, applications.topics())).isEqualTo(left);
+assertConfigsMoved(configs, target);
             Announce.say(records.size() + " records are equal; " + left);
 
             applications.restart(target.plaintext());
             applications.awaitProgress(target.plaintext());
             applications.finishAndAssertExact(target.plaintext());
-            assertThat(state(source, applications.topics())).isEqualTo(left);
+            assertThat(offsets(source, applications.topics())).isEqualTo(left);
+assertThat(TopicConfigs.read(source.plaintext(), applications.topics())).isEqualTo(configs);
         }
     }
 
@@ -136,10 +132,21 @@ class SecuredMoveIT {
         target.startCluster(3);
     }
 
-    /** Returns the client file of a user with only these rights. */
-    private String login(SecuredKafka kafka, List<String> rights) throws Exception {
-        TestAcls.create(kafka.admin(), rights.stream().map(right -> "ALLOW " + USER + " " + right).toArray(String[]::new));
+    /** Returns the client file of a user with only the rights that the guide requires on that side. */
+    private String login(SecuredKafka kafka, String side) throws Exception {
+        TestAcls.create(kafka.admin(), rights(side).stream().map(right -> "ALLOW " + USER + " " + right).toArray(String[]::new));
         return kafka.scramClient(LISTENER, USER).write(dir).toString();
+    }
+
+    /** The operations that begin a row of the guide's table. Optional ones and those for older targets follow other words. */
+    private static List<String> rights(String side) {
+        Pattern row = Pattern.compile("(?m)^[|] " + side + " [|] (\\w+) [|] (`\\w+`(?:, `\\w+`)*)");
+        return row.matcher(Checkout.read(Checkout.root().resolve("docs/mirror/move.md")))
+                .results()
+                .flatMap(match -> Stream.of(match.group(2).replace("`", "").split(", ", -1))
+                        .map(operation -> operation.replace("Configs", "_Configs") + " " + match.group(1))
+                        .map(right -> right.toUpperCase(Locale.ROOT) + (right.endsWith("Cluster") ? " kafka-cluster" : " *")))
+                .toList();
     }
 
     
@@ -154,10 +161,9 @@ class SecuredMoveIT {
     
     
 
-    /** The offsets of the topics and groups, and the topics' configs. */
-    private static Map<String, Object> state(SecuredKafka kafka, List<String> topics) {
-        Map<String, Object> state = new TreeMap<>(TopicConfigs.read(kafka.plaintext(), topics));
-        state.putAll(Eventually.ends(kafka.plaintext(), topics));
+    /** The start and end offsets of the topics, and the offsets of the groups. */
+    private static Map<String, Object> offsets(SecuredKafka kafka, List<String> topics) {
+        Map<String, Object> state = new TreeMap<>(Eventually.ends(kafka.plaintext(), topics));
         try (KafkaConsumer<byte[], byte[]> consumer = Reading.consumer(kafka.plaintext(), Map.of())) {
             consumer.beginningOffsets(topics.stream()
                             .flatMap(topic -> consumer.partitionsFor(topic).stream())
@@ -170,5 +176,14 @@ class SecuredMoveIT {
                     .forEach((partition, offset) -> state.put(group + " in " + partition, offset.offset() + " " + offset.metadata()));
         }
         return state;
+    }
+
+    /** Kafka 4.0 has lowered the default of one config, so the target's topics get the source's value. */
+    private static void assertConfigsMoved(Map<String, Map<String, String>> configs, SecuredKafka target) {
+        TopicConfigs.read(target.plaintext(), List.copyOf(configs.keySet())).forEach((topic, found) -> {
+            Map<String, String> expected = new TreeMap<>(configs.get(topic));
+            expected.put("message.timestamp.after.max.ms", Long.toString(Long.MAX_VALUE));
+            assertThat(found).as(topic).isEqualTo(expected);
+        });
     }
 }

@@ -72,7 +72,7 @@ final class Mirror implements MirrorPeers {
         PartitionLeaders leaders = new PartitionLeaders(mirror, this);
         source.identity().compareLogsWith(leaders::matchLogs);
         this.configs = new ConfigSync(mirror, source, leaders);
-        this.ranges = new RangeReader(mirror, source);
+        this.ranges = RangeReader.ofSource(mirror, source);
         this.link = new CoordinatorLink(mirror, this);
         this.events = new LeaderEvents(mirror, link, this::onMirroring);
         this.leader = new MirrorLeader(
@@ -82,7 +82,7 @@ final class Mirror implements MirrorPeers {
                 new RetentionGuard(mirror, source, configs),
                 new DeletionReview(mirror, source, configs.sourceConfigs(), configs::holdStart),
                 events);
-        this.targetRanges = new RangeReader(mirror, source.asTarget());
+        this.targetRanges = RangeReader.ofTarget(mirror, source.asTarget());
         this.pushes = new PushLeader(mirror, source.asTarget(), budget, targetRanges);
         this.calls = new LoopCalls(mirror.executor());
         this.views = Map.of(

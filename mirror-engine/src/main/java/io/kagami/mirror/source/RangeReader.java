@@ -24,7 +24,7 @@ import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Fetches ranges of source partitions again, for a verification. It has connections of its own, so that a large or throttled response delays no other request.
+ * Fetches ranges of a source's or a target's partitions, for a verification. It has connections of its own, so that a large or throttled response delays no other request.
  * Callers bound the number of reads. Used on the mirror's loop only.
  */
 public final class RangeReader {
@@ -35,6 +35,10 @@ public final class RangeReader {
 
     private final MirrorContext mirror;
     private final SourceCluster source;
+
+    /** What failures call the cluster. */
+    private final String side;
+
     private final Map<Integer, Deque<Connection>> idle = new HashMap<>();
     private MirrorExecutor.Cancel idleTimer = () -> {};
     private boolean closed;
@@ -66,9 +70,19 @@ public final class RangeReader {
 
     private record Read(SourceKey key, long offset, int bytes, boolean committed) {}
 
-    public RangeReader(MirrorContext mirror, SourceCluster source) {
+    private RangeReader(MirrorContext mirror, SourceCluster source, String side) {
         this.mirror = mirror;
         this.source = source;
+        this.side = side;
+    }
+
+    public static RangeReader ofSource(MirrorContext mirror, SourceCluster source) {
+        return new RangeReader(mirror, source, "the source");
+    }
+
+    /** For a push, whose target need not be the source of its topics. */
+    public static RangeReader ofTarget(MirrorContext mirror, SourceCluster target) {
+        return new RangeReader(mirror, target, "the target");
     }
 
     public CompletableFuture<Batches> read(SourceKey key, long offset, int bytes) {
@@ -86,9 +100,9 @@ public final class RangeReader {
         if (source.isWrongCluster()) {
             return fail(read, source.wrongCluster().text());
         } else if (!source.same(key)) {
-            return fail(read, "the topic was recreated on the source");
+            return fail(read, "the topic was recreated on " + side);
         } else if (leader < 0) {
-            return fail(read, "the partition has no leader on the source");
+            return fail(read, "the partition has no leader on " + side);
         }
         Deque<Connection> connections = idle.computeIfAbsent(leader, node -> new ArrayDeque<>());
         connections.removeIf(connection -> !connection.open());
@@ -142,9 +156,9 @@ public final class RangeReader {
             return completedFuture(Batches.none(-1, Math.max(1, response.throttleTimeMs())));
         } else if (data.preferredReadReplica() >= 0) {
             source.onRedirect();
-            return fail(read, "the source named a preferred read replica");
+            return fail(read, side + " named a preferred read replica");
         } else if (data.highWatermark() <= read.offset()) {
-            return fail(read, "the source's high watermark has fallen to " + data.highWatermark());
+            return fail(read, side + "'s high watermark has fallen to " + data.highWatermark());
         } else if (read.committed() && data.lastStableOffset() <= read.offset()) {
             return fail(read, "a transaction is open at offset " + data.lastStableOffset());
         }
@@ -187,14 +201,14 @@ public final class RangeReader {
                     }
                     return response.sourceStart() > read.offset()
                             ? completedFuture(Batches.none(response.sourceStart(), 0))
-                            : fail(read, "the source's log ends below offset " + read.offset());
+                            : fail(read, side + "'s log ends below offset " + read.offset());
                 });
     }
 
     /** The metadata is refreshed first, so that a retry finds a new leader. */
     private CompletableFuture<Batches> fail(Read read, String reason) {
         return source.metadata(List.of(read.key().topic())).handle((metadata, failure) -> {
-            throw new Refused(Errors.NETWORK_EXCEPTION.code(), "the source cannot be read: " + reason);
+            throw new Refused(Errors.NETWORK_EXCEPTION.code(), side + " cannot be read: " + reason);
         });
     }
 

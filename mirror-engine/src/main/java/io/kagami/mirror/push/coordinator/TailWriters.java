@@ -35,7 +35,7 @@ final class TailWriters {
         this.peers = peers;
         this.local = local;
         this.targetId = targetId;
-        this.reader = new RangeReader(peers.mirror(), peers.client().cluster());
+        this.reader = RangeReader.ofTarget(peers.mirror(), peers.client().cluster());
     }
 
     /** Completes with their producer IDs, where -1 stands for all without idempotence. The partitions are read in turn, to bound the memory. */

@@ -1,4 +1,5 @@
 package io.kagami.mirror.push.leader;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static io.kagami.mirror.MirrorFixture.PARTITION;
 import static io.kagami.mirror.MirrorFixture.TOPIC_ID;
@@ -32,7 +33,7 @@ class LogComparerTest {
                     fixture.mirror,
                     fixture.source,
                     new FlightBudget(1 << 20, ByteRate.UNLIMITED),
-                    new RangeReader(fixture.mirror, fixture.source))
+                    RangeReader.ofTarget(fixture.mirror, fixture.source))
             .comparer();
     private TemporaryLog log;
 
@@ -91,6 +92,13 @@ class LogComparerTest {
         fixture.client.onFetch(offset -> recordAt(4, 0));
         assertThat(fixture.result(step(4)).equal()).isEqualTo(1);
         assertThat(fixture.run(step(5))).isCompletedExceptionally();
+    }
+
+    @Test
+    void aFailedReadNamesTheTarget() {
+        fixture.client.onFetch(offset -> new PartitionData().setErrorCode(Errors.KAFKA_STORAGE_ERROR.code()));
+        assertThatThrownBy(() -> fixture.run(step(4)).getNow(null))
+                .hasRootCauseMessage("the target cannot be read: Fetch: KAFKA_STORAGE_ERROR");
     }
 
     @Test
