@@ -1,4 +1,5 @@
 package io.kagami.log;
+import java.util.function.Predicate;
 
 import io.kagami.log.core.Pause;
 import io.kagami.log.disk.Disk;
@@ -91,12 +92,22 @@ final class RemovedSegments {
      * @param beforeRemoval runs before the files of segments are removed
      */
     void sweep(long nowMs, Runnable beforeRemoval) {
+        removeSegments(nowMs, directory -> true, beforeRemoval);
+        removeDirectories();
+    }
+
+    /** Does not wait for the next sweep with the files of one log, whose start offset must be stored. */
+    void sweep(long nowMs, Path directory) {
+        removeSegments(nowMs, directory::equals, () -> {});
+    }
+
+    private void removeSegments(long nowMs, Predicate<Path> inDirectory, Runnable beforeRemoval) {
         List<Doomed> due = new ArrayList<>();
         List<Segment> unread = new ArrayList<>();
         synchronized (this) {
             for (Iterator<Doomed> each = doomed.iterator(); each.hasNext(); ) {
                 Doomed next = each.next();
-                if (next.kept().isOver(nowMs)) {
+                if (next.kept().isOver(nowMs) && inDirectory.test(next.directory())) {
                     due.add(next);
                     each.remove();
                 }
@@ -108,7 +119,6 @@ final class RemovedSegments {
             beforeRemoval.run();
         }
         due.forEach(this::remove);
-        removeDirectories();
     }
 
     private void removeDirectories() {

@@ -252,6 +252,11 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
         }
     }
 
+    /** Removes the files of deleted segments that are due. */
+    void removeDeleted(long nowMs) {
+        removed.sweep(nowMs, directory);
+    }
+
     /**
      * Puts one segment, whose files are complete and end in {@code .cleaned}, in the place of some neighbours. A crash at any point leaves either
      * the old ones or what {@link SwapRecovery} makes the new one of: names change on disk in the order they are changed here.

@@ -665,6 +665,10 @@ final class SegmentedLog implements PartitionLog {
             roll(clock.millis());
             dropBelowStart();
         }
+        if (options.isBuffer()) {
+            // A fast move refills its whole buffer between two sweeps.
+            chain.removeDeleted(clock.millis());
+        }
     }
 
     /** Also segments that were appended to when the start passed them, and were kept for that. */

@@ -1,4 +1,5 @@
 package io.kagami.it.push;
+import java.util.Objects;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -90,7 +91,7 @@ class LargeMoveIT {
     @Test
     void theDirectoryStaysBelowOneGibibyteOnALargeDisk() throws IOException {
         Path dir = TestDirs.fresh("large-move-directory");
-        assertThat(move(dir, List.of(), pid -> size(dir.toFile()))).isBetween(1L << 20, 1L << 30);
+        assertThat(move(dir, List.of(), pid -> size(dir.toFile()) + deletedButOpen(pid, dir))).isBetween(1L << 20, 1L << 30);
     }
 
     /** The file system's own count includes deleted files that are still open. */
@@ -146,6 +147,21 @@ class LargeMoveIT {
     private static long size(File file) {
         File[] children = file.listFiles();
         return children == null ? file.length() : Stream.of(children).mapToLong(LargeMoveIT::size).sum();
+    }
+
+    /** Such files still take space. */
+    private static long deletedButOpen(long pid, Path dir) {
+        File[] descriptors = Objects.requireNonNullElse(new File("/proc/" + pid + "/fd").listFiles(), new File[0]);
+        return Stream.of(descriptors).filter(descriptor -> isDeleted(descriptor, dir)).mapToLong(File::length).sum();
+    }
+
+    private static boolean isDeleted(File descriptor, Path dir) {
+        try {
+            Path file = Files.readSymbolicLink(descriptor.toPath());
+            return file.startsWith(dir) && file.toString().endsWith(" (deleted)");
+        } catch (IOException closed) {
+            return false;
+        }
     }
 
     /** 0 if the process has ended, or the system does not tell. */
