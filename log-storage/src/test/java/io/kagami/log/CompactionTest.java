@@ -634,6 +634,18 @@ class CompactionTest {
         assertThat(log.offline()).isFalse();
     }
 
+    @Test
+    void aBufferRemovesTheFilesOfDroppedRecordsWithoutASweep() throws IOException {
+        options = options.asBuffer();
+        fresh();
+        put("key", "dropped");
+        log.deleteBelow(1);
+        assertThat(deleted()).isZero();
+        assertThat(log.view().sizeInBytes()).isZero();
+        reopen();
+        assertThat(log.view().startOffset()).isEqualTo(1);
+    }
+
     private long deleted() throws IOException {
         try (var files = Files.list(root.resolve(NAME.toString()))) {
             return files.filter(each -> each.toString().endsWith(".deleted")).count();
