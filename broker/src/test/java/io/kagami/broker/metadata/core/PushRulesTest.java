@@ -7,6 +7,7 @@ import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
 import io.kagami.mirror.ports.LocalPushes.StageChange;
+import io.kagami.mirror.push.core.Fillers;
 import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.Push.Stage;
 import io.kagami.mirror.push.core.PushProgress;
@@ -43,7 +44,7 @@ class PushRulesTest {
                 PushProgress.NO_OWNER,
                 null);
         Push.Target target =
-                new Push.Target(TARGET_ID, 8, 9, 10, new TargetConfigs(Map.of("a", "1", "b", "2"), Set.of("b")));
+                new Push.Target(TARGET_ID, 8, 9, 10, new TargetConfigs(Map.of("a", "1", "b", "2"), Set.of("b")), 12);
         cluster.apply(new MirrorRecord.MirrorCreated("m", Map.of()));
         assertThat(cluster.apply(new PushRecord.Started(
                         ID, TERM, new Push("m", 0, 0, Stage.PREPARING, false, target, List.of(start)))))
@@ -101,6 +102,27 @@ class PushRulesTest {
                                 .failed(StatusCode.PUSH_FOREIGN_WRITE.of(2).with("producerId", 1))))
                 .isTrue();
         assertThat(cluster.apply(to(Stage.HANDED_OVER, TERM))).isPresent();
+    }
+
+    @Test
+    void fillersAndAHandoverExcludeEachOther() {
+        int epoch = cluster.partition().electedEpoch();
+        Fillers filled =
+                new Fillers(true, 13, new Fillers.Proof(new Fillers.Range(14, 15), -16, new Fillers.Range(17, 18), 19));
+        cluster.apply(to(Stage.CLOSED, TERM));
+        assertThat(stores(epoch, progress().ownedBy(1, epoch).with(filled))).isFalse();
+
+        cluster.apply(to(Stage.SWEEPING, TERM));
+        assertThat(stores(epoch, progress().ownedBy(1, epoch).with(filled))).isTrue();
+        assertThat(ClusterSnapshot.decode(ClusterSnapshot.encode(cluster.state()))
+                        .topics()
+                        .get("t")
+                        .push())
+                .isEqualTo(topic().push());
+        assertThat(cluster.apply(to(Stage.CLOSED, TERM))).isPresent();
+
+        assertThat(stores(epoch, progress().with(filled.swept()))).isTrue();
+        assertThat(cluster.apply(to(Stage.CLOSED, TERM))).isEmpty();
     }
 
     @Test
@@ -198,5 +220,49 @@ class PushRulesTest {
                         .mirroring()
                         .copyBack())
                 .isEqualTo(copy.restored(stopId, 90));
+    }
+
+    /** Makes the topic one that "source" mirrors and "m" pushes. */
+    private void relay() {
+        Push push = topic().push();
+        cluster.apply(to(Stage.OFF, TERM));
+        cluster.apply(new MirrorRecord.MirrorCreated("source", Map.of()));
+        assertThat(cluster.apply(new MirrorRecord.TopicAdopted(ID, "source", ID, Set.of())))
+                .isEmpty();
+        long index = topic().push() == null ? 0 : topic().push().index();
+        Push own = new Push("source", 0, index, Stage.PREPARING, false, push.target(), push.partitions());
+        assertThat(cluster.apply(new PushRecord.Started(ID, TERM, own))).isPresent();
+        assertThat(cluster.apply(new PushRecord.Started(
+                        ID, TERM, new Push("m", 0, index, Stage.PREPARING, false, push.target(), push.partitions()))))
+                .isEmpty();
+        cluster.apply(to(Stage.PUSHING, TERM));
+    }
+
+    @Test
+    void onlyItsMirrorGrowsARelayedTopicAndThePushThenPreparesAgain() {
+        relay();
+        PushProgress first = progress();
+        PushRecord earlier = to(Stage.CLOSED, TERM);
+
+        assertThat(cluster.apply(new TopicRecord.TopicGrown(ID, 1, List.of(0), false)))
+                .isPresent();
+        assertThat(cluster.apply(new TopicRecord.TopicGrown(ID, 1, List.of(0), true)))
+                .isEmpty();
+
+        assertThat(topic().push().partitions()).containsExactly(first, PushProgress.NEW);
+        assertThat(topic().push().stage()).isEqualTo(Stage.PREPARING);
+        assertThat(cluster.apply(earlier)).isPresent();
+    }
+
+    @Test
+    void aRelayedTopicIsStoppingUntilItsPartitionsAreReleased() {
+        relay();
+        Push push = topic().push();
+
+        cluster.apply(new MirrorRecord.DesiredSet("source", List.of("t"), Desired.STOPPED, Set.of()));
+
+        assertThat(topic().role().isRelayed()).isTrue();
+        assertThat(topic().role().isStopping()).isTrue();
+        assertThat(topic().push()).isEqualTo(push);
     }
 }

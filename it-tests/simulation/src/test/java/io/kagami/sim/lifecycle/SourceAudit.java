@@ -1,6 +1,7 @@
 package io.kagami.sim.lifecycle;
 
 import io.kagami.sim.client.ReadCommitted;
+import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.ReplicaLog;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.world.Invariant;
@@ -45,7 +46,7 @@ final class SourceAudit {
     }
 
     void onOrder(Order order) {
-        if (!order.isDryRun()) {
+        if (!order.isDryRun() && order.mirror().equals(MirrorWorld.MIRROR)) {
             order.topics().stream().filter(ordered::containsKey).forEach(topic -> ordered.get(topic)
                     .add(order.command()));
             if (order.command() == Command.PUSH_OFF && order.options().contains("force")) {
