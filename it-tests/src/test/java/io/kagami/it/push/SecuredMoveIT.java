@@ -178,12 +178,13 @@ assertThat(TopicConfigs.read(source.plaintext(), applications.topics())).isEqual
         return state;
     }
 
-    /** Kafka 4.0 has lowered the default of one config, so the target's topics get the source's value. */
+    /** The source's overrides apply, and none of the push is left. Kafka 4.0 has lowered one default, so the topics get the source's value. */
     private static void assertConfigsMoved(Map<String, Map<String, String>> configs, SecuredKafka target) {
         TopicConfigs.read(target.plaintext(), List.copyOf(configs.keySet())).forEach((topic, found) -> {
             Map<String, String> expected = new TreeMap<>(configs.get(topic));
             expected.put("message.timestamp.after.max.ms", Long.toString(Long.MAX_VALUE));
-            assertThat(found).as(topic).isEqualTo(expected);
+            assertThat(expected).as(topic).containsAllEntriesOf(found);
+ expected.forEach((key, value) -> assertThat(MoveRun.config(target.plaintext(), topic, key)).as("%s of %s", key, topic).isEqualTo(value));
         });
     }
 }
