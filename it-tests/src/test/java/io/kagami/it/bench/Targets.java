@@ -112,7 +112,9 @@ final class Targets {
                 PushRow.DISTANT.name(),
                 MoveRow.NONE.name(),
                 MoveRow.ZSTD.name(),
-                MovePauseRow.USUAL.name(),PushHolesRow.SPARSE.name(), PushHolesRow.TRANSACTIONS.name(),
+                MovePauseRow.USUAL.name(),
+                PushHolesRow.SPARSE.name(),
+                PushHolesRow.TRANSACTIONS.name(),
                 VerifyRow.NAME,
                 ScrubRow.NAME,
                 PRODUCE_16,
@@ -284,7 +286,14 @@ final class Targets {
         String large = MovePauseRow.LARGE.name();
         for (PushHolesRow row : List.of(PushHolesRow.SPARSE, PushHolesRow.TRANSACTIONS)) {
             boolean sparse = row.equals(PushHolesRow.SPARSE);
-            all.add(times(row.name() + " against the baseline", Side.AT_LEAST, sparse ? 5 : 1, sparse ? 20 : 3, row.name(), row.figure(), Systems.BASELINE));
+            all.add(times(
+                    row.name() + " against the baseline",
+                    Side.AT_LEAST,
+                    sparse ? 5 : 1,
+                    sparse ? 20 : 3,
+                    row.name(),
+                    row.figure(),
+                    Systems.BASELINE));
         }
         all.add(times(none + " MB/s against mm2", Side.AT_LEAST, 1.5, 3, none, "MB/s", Systems.MM2));
         all.add(times(zstd + " records/s against mm2", Side.AT_LEAST, 3, 8, zstd, "records/s", Systems.MM2));

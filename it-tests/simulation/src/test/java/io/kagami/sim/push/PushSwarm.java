@@ -1,12 +1,11 @@
 package io.kagami.sim.push;
-import io.kagami.mirror.push.core.Push;
-
 
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 import static io.kagami.sim.push.PushWorld.HANDOVER_MS;
 
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.push.core.Push;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -125,7 +124,7 @@ public final class PushSwarm {
             for (int left = random.nextInt(1, 4); left > 0; left--) {
                 faults.arm(Mix.pick(random, mix.events()));
             }
-            
+
             write(8).join();
             world.mirror.run(500);
             faults.end();
@@ -145,9 +144,16 @@ public final class PushSwarm {
     private void disturbSweep() {
         CompletableFuture<Void> writes = write(4);
         Push.Stage stage = Mix.pick(random, List.of(Push.Stage.MEASURING, Push.Stage.SEALING, Push.Stage.SWEEPING));
-        world.mirror.await("the stage " + stage, () -> world.mirror.topic(TOPIC).push().stage() == stage);
+        world.mirror.await(
+                "the stage " + stage, () -> world.mirror.topic(TOPIC).push().stage() == stage);
         world.mirror.run(random.nextInt(1, 1_500));
-        faults.strike(Mix.pick(random, List.of(Mix.pick(random, mix.events()), Mix.pick(random, mix.events()), Mix.Event.PAUSE_AND_RESUME, Mix.Event.KILL)));
+        faults.strike(Mix.pick(
+                random,
+                List.of(
+                        Mix.pick(random, mix.events()),
+                        Mix.pick(random, mix.events()),
+                        Mix.Event.PAUSE_AND_RESUME,
+                        Mix.Event.KILL)));
         writes.join();
         faults.end();
     }

@@ -6,6 +6,7 @@ import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
 import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
+import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.platform.Tasks;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,9 @@ record TargetCleaner(PushPeers peers) {
         }
         return Tasks.all(topic.brokers().stream().map(this::ofBroker).toList())
                 .thenApply(all -> all.stream().flatMap(Optional::stream).findFirst())
+                .thenCompose(found -> found.isPresent()
+                        ? completedFuture(found)
+                        : ofProduct(topic.brokers().get(0)))
                 .thenCompose(found -> found.isPresent() || !topic.exists()
                         ? completedFuture(found)
                         : ofConfigs(topic, original, local));
@@ -46,6 +50,17 @@ record TargetCleaner(PushPeers peers) {
             return "false".equals(values.get(ENABLED)) || "0".equals(values.get(THREADS))
                     ? Optional.of("the cleaner of the target's broker " + broker + " is off")
                     : Optional.empty();
+        });
+    }
+
+    /** A sweep relies on how Kafka rolls its segments and serves reads from followers. */
+    private CompletableFuture<Optional<String>> ofProduct(int broker) {
+        return peers.client().connect(broker).thenApply(connection -> {
+            boolean kagami = connection
+                    .version(PrivateApi.DESCRIBE_CLUSTER_MIRRORS.key())
+                    .isPresent();
+            connection.close();
+            return kagami ? Optional.of("the target is a Kagami") : Optional.empty();
         });
     }
 

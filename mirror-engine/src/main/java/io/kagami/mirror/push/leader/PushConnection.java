@@ -1,7 +1,4 @@
 package io.kagami.mirror.push.leader;
-import java.util.LinkedHashMap;
-import java.util.stream.Collectors;
-
 
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.loop.Halt;
@@ -15,14 +12,15 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
@@ -63,7 +61,8 @@ final class PushConnection {
     /** What the markers of one entry of a request have in common. The target appends and awaits those together. */
     private record Sender(String topic, long producerId, short producerEpoch, int generation) {
         static Sender of(PushWriter writer) {
-            return new Sender(writer.at().topic(), writer.target().producerId(), writer.producerEpoch(), writer.generation());
+            return new Sender(
+                    writer.at().topic(), writer.target().producerId(), writer.producerEpoch(), writer.generation());
         }
 
         /** An entry has at most one marker for each partition. */
@@ -83,7 +82,8 @@ final class PushConnection {
                             .setProducerEpoch(producerEpoch)
                             .setCoordinatorEpoch(generation)
                             .setTransactionResult(false)
-                            .setTopics(List.of(new WritableTxnMarkerTopic().setName(topic).setPartitionIndexes(partitions))))
+                            .setTopics(List.of(
+                                    new WritableTxnMarkerTopic().setName(topic).setPartitionIndexes(partitions))))
                     .toList();
         }
     }
@@ -230,7 +230,8 @@ final class PushConnection {
     private CompletableFuture<Function<Sent, Long>> writeMarkers(List<Sent> runs) {
         WriteTxnMarkersRequestData request = new WriteTxnMarkersRequestData();
         runs.stream()
-                .collect(Collectors.groupingBy(each -> Sender.of(each.writer()), LinkedHashMap::new, Collectors.toList()))
+                .collect(Collectors.groupingBy(
+                        each -> Sender.of(each.writer()), LinkedHashMap::new, Collectors.toList()))
                 .forEach((sender, own) -> request.markers().addAll(sender.aborts(own)));
         CompletableFuture<WriteTxnMarkersResponseData> written = send(request, WriteTxnMarkersResponseData.class);
         List<PartitionName> partitions =
