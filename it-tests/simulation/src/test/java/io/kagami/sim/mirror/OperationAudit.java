@@ -68,10 +68,10 @@ public final class OperationAudit {
 
     public List<StoredOperation> running() {
         return running(MirrorWorld.MIRROR);
-}
+    }
 
-public List<StoredOperation> running(String mirror) {
-return auditor.image().operations().of(mirror).stream()
+    public List<StoredOperation> running(String mirror) {
+        return auditor.image().operations().of(mirror).stream()
                 .filter(each -> !each.hasEnded())
                 .toList();
     }

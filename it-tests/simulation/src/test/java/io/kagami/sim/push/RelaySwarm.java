@@ -308,7 +308,11 @@ final class RelaySwarm {
         // The auditor may not have seen an operation that a new coordinator has resumed.
         world.mirror.auditor.audit();
         require(
-                world.poll(() -> world.mirror.auditor.operations().running(RelayWorld.NEXT).isEmpty()
+                world.poll(() -> world.mirror
+                                .auditor
+                                .operations()
+                                .running(RelayWorld.NEXT)
+                                .isEmpty()
                         && (mix.buffer()
                                 ? world.mirror.topic(TOPIC).role().isHandingOver()
                                         == !receipts(world.to).isEmpty()

@@ -145,17 +145,17 @@ class RelayTest {
         });
     }
 
-@Test
-void recordsThatSuddenlyGrowDoNotOverfillABuffer() {
-simulate(1, Map.of("mirror.buffer.bytes", "300000"), world -> {
-world.source.longLink(100, 100, 100);
-IntStream.range(0, 8).forEach(batch -> world.log(0).appendBatch(100, 10));
-IntStream.range(0, 2_000).forEach(batch -> world.log(0).appendLarge(2_000));
-world.startMirrors();
+    @Test
+    void recordsThatSuddenlyGrowDoNotOverfillABuffer() {
+        simulate(1, Map.of("mirror.buffer.bytes", "300000"), world -> {
+            world.source.longLink(100, 100, 100);
+            IntStream.range(0, 8).forEach(batch -> world.log(0).appendBatch(100, 10));
+            IntStream.range(0, 2_000).forEach(batch -> world.log(0).appendLarge(2_000));
+            world.startMirrors();
 
-world.mirror.run(60_000);
+            world.mirror.run(60_000);
 
-assertThat(world.bufferedBytes()).isBetween(75_000L, 200_000L);
-});
-}
+            assertThat(world.bufferedBytes()).isBetween(75_000L, 200_000L);
+        });
+    }
 }

@@ -25,7 +25,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 /** One topic on its way from an old cluster to a new one. The inherited source is the old cluster. */
 final class RelayWorld extends TargetWorld {
     static final String NEXT = "next";
-static final String GROUP = "g";
+    static final String GROUP = "g";
     static final long COMMAND_MS = 60_000;
 
     final Source next;

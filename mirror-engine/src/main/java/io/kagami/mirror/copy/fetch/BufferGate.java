@@ -27,8 +27,8 @@ final class BufferGate {
     /** A fast source gets a check whenever it has sent the buffer divided by this. */
     private static final int UNCHECKED_DIVISOR = 16;
 
-/** The ranges in flight may take a waiting log beyond its share by the buffer divided by this. */
-private static final int OVERFLOW_DIVISOR = 8;
+    /** The ranges in flight may take a waiting log beyond its share by the buffer divided by this. */
+    private static final int OVERFLOW_DIVISOR = 8;
 
     private final LeaderContext mirror;
     private final Collection<PartitionFetch> parts;
@@ -80,8 +80,10 @@ private static final int OVERFLOW_DIVISOR = 8;
         logs.forEach((part, log) -> {
             boolean full = log.sizeInBytes() >= free / 2 || topics.get(part.id().topic()) >= 2 * free;
             boolean waits = unpushed.containsKey(part) ? full || unpushedFull : full && !mustContinue(part, log);
-            boolean overflows = free <= 0 || unpushed.containsKey(part) || log.sizeInBytes() >= free / 2 + bytesMax / OVERFLOW_DIVISOR;
-setWaiting(part, waits && part.isWanted(), overflows);
+            boolean overflows = free <= 0
+                    || unpushed.containsKey(part)
+                    || log.sizeInBytes() >= free / 2 + bytesMax / OVERFLOW_DIVISOR;
+            setWaiting(part, waits && part.isWanted(), overflows);
         });
     }
 
@@ -106,10 +108,10 @@ setWaiting(part, waits && part.isWanted(), overflows);
     }
 
     /**
- * A catch-up keeps a waiting partition, so that its ranges in flight are not fetched twice.
- *
- * @param overflows takes it from the catch-up too, which would otherwise fill the gaps between those ranges, however large they turn out to be
- */
+     * A catch-up keeps a waiting partition, so that its ranges in flight are not fetched twice.
+     *
+     * @param overflows takes it from the catch-up too, which would otherwise fill the gaps between those ranges, however large they turn out to be
+     */
     private void setWaiting(PartitionFetch part, boolean waits, boolean overflows) {
         boolean changed = mirror.buffer().setWaiting(part.id(), waits);
         if (waits) {
