@@ -89,6 +89,7 @@ enum Advice {
             case ACCEPT_GAP -> List.of(UNDO);
             case REPLACE_TOPIC -> List.of(UNDO, ACCEPT, DELETE_TOPIC);
             case STOP_CONSUMERS -> List.of(ADD_FORCE);
+            case REPAIR_CLEANER -> List.of(PUSH_OFF, RECREATE);
             case CANCEL_HANDOVER -> List.of(PAUSE, FORCED_PUSH_OFF);
             case AWAIT_HANDOVER -> List.of(FORCED_PUSH_OFF);
             default -> List.of();
