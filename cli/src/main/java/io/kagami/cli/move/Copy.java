@@ -292,18 +292,20 @@ final class Copy {
     }
 
     /**
- * Empty if the source has got another topic meanwhile, which must move too.
- *
- * @param handedOver the open topics, which are all handed over
- */
-private Optional<Outcome> conclude(List<String> handedOver) {
+     * Empty if the source has got another topic meanwhile, which must move too.
+     *
+     * @param handedOver the open topics, which are all handed over
+     */
+    private Optional<Outcome> conclude(List<String> handedOver) {
         List<Finding> failures = new ArrayList<>(finish.confirm(
                 handedOver,
                 state.topicsIn(Stage.FINISHED).stream().filter(scope).toList()));
-        if (failures.isEmpty() && source.topics().stream().anyMatch(name -> scope.test(name) && !state.topics().containsKey(name))) {
-return Optional.empty();
-}
-List<String> finished =
+        if (failures.isEmpty()
+                && source.topics().stream()
+                        .anyMatch(name -> scope.test(name) && !state.topics().containsKey(name))) {
+            return Optional.empty();
+        }
+        List<String> finished =
                 state.topicsIn(Stage.FINISHED).stream().filter(scope).toList();
         List<String> abandoned =
                 state.topicsIn(Stage.ABANDONED).stream().filter(scope).toList();
@@ -321,7 +323,10 @@ List<String> finished =
         if (failures.isEmpty() && finished.isEmpty()) {
             failures.add(Code.NO_TOPIC.of(null, "no topic of the move matches --topics"));
         }
-        return Optional.of(failures.isEmpty() ? move.outcome(State.FINISHED, finished, plan, Users.NONE, List.of()) : failed(failures));
+        return Optional.of(
+                failures.isEmpty()
+                        ? move.outcome(State.FINISHED, finished, plan, Users.NONE, List.of())
+                        : failed(failures));
     }
 
     private boolean isOverdue(long sinceMs) {

@@ -21,13 +21,15 @@ record Forecast(List<SourceTopic> topics, boolean hasCleaner, long nowMs) {
     private static final long URGENT_MARGIN_MS = 3_600_000;
 
     PushCost cost(SourceTopic topic) {
-boolean fillers = hasCleaner && topic.hasPolicy("compact") && topic.configs().getOrDefault("min.compaction.lag.ms", "0").equals("0");
-return cost(topic, fillers);
-}
+        boolean fillers = hasCleaner
+                && topic.hasPolicy("compact")
+                && topic.configs().getOrDefault("min.compaction.lag.ms", "0").equals("0");
+        return cost(topic, fillers);
+    }
 
-private static PushCost cost(SourceTopic topic, boolean fillers) {
-return topic.partitions().stream().map(sample -> sample.cost(fillers)).reduce(PushCost.NONE, PushCost::plus);
-}
+    private static PushCost cost(SourceTopic topic, boolean fillers) {
+        return topic.partitions().stream().map(sample -> sample.cost(fillers)).reduce(PushCost.NONE, PushCost::plus);
+    }
 
     PushCost cost() {
         return topics.stream().map(this::cost).reduce(PushCost.NONE, PushCost::plus);
@@ -102,9 +104,15 @@ return topic.partitions().stream().map(sample -> sample.cost(fillers)).reduce(Pu
             PushCost cost = cost(topic);
             cost.overload(roundTripMs).ifPresent(notice -> warnings.add(Wording.of(topic.name(), notice)));
             if (topic.hasPolicy("compact") && cost(topic, true).fillers() > cost.fillers()) {
-warnings.add(Wording.of(topic.name(), StatusCode.PUSH_NO_FILLERS.of(hasCleaner ? "min.compaction.lag.ms is not 0" : "the target's cleaner is off, or the target denies DESCRIBE_CONFIGS on its cluster")));
-}
-if (cost.holes() + cost.fillers() > 0) {
+                warnings.add(
+                        Wording.of(
+                                topic.name(),
+                                StatusCode.PUSH_NO_FILLERS.of(
+                                        hasCleaner
+                                                ? "min.compaction.lag.ms is not 0"
+                                                : "the target's cleaner is off, or the target denies DESCRIBE_CONFIGS on its cluster")));
+            }
+            if (cost.holes() + cost.fillers() > 0) {
                 warnings.add(Wording.of(topic.name(), StatusCode.PUSH_MARKER_CLIENTS.of()));
             }
         }

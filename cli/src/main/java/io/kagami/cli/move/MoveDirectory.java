@@ -1,6 +1,4 @@
 package io.kagami.cli.move;
-import java.util.Set;
-import java.nio.file.attribute.PosixFilePermission;
 
 import io.kagami.cli.file.FileReason;
 import io.kagami.cli.view.Json;
@@ -13,9 +11,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Comparator;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** The files of a move. One command at a time has them, and only their owner can read them, because they include records and credentials. */
@@ -60,9 +60,11 @@ final class MoveDirectory implements AutoCloseable {
             directory.dropUnaccepted();
             Files.createDirectories(directory.node());
             Set<PosixFilePermission> ownerOnly = PosixFilePermissions.fromString("rwx------");
-Files.setPosixFilePermissions(directory.node(), ownerOnly);
-// The directory itself may be a mount point of another owner.
-if (Files.getOwner(path).equals(Files.getOwner(directory.node()))) { Files.setPosixFilePermissions(path, ownerOnly); }
+            Files.setPosixFilePermissions(directory.node(), ownerOnly);
+            // The directory itself may be a mount point of another owner.
+            if (Files.getOwner(path).equals(Files.getOwner(directory.node()))) {
+                Files.setPosixFilePermissions(path, ownerOnly);
+            }
             return directory;
         } catch (IOException e) {
             throw unusable(path, e);

@@ -1,7 +1,4 @@
 package io.kagami.cli.move;
-import io.kagami.protocol.client.admin.ConfigCalls;
-import io.kagami.protocol.client.admin.ConfigEntry;
-import io.kagami.protocol.client.admin.Result;
 
 import io.kagami.cli.move.Finding.Code;
 import io.kagami.cli.wire.Offsets;
@@ -12,7 +9,10 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.client.admin.ConfigCalls;
+import io.kagami.protocol.client.admin.ConfigEntry;
 import io.kagami.protocol.client.admin.GroupCalls;
+import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.client.admin.TopicCalls.NewTopic;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -43,8 +43,8 @@ final class Planner {
     private static final long FETCH_WAIT_MS = 30_000;
     private static final String MIN_ISR = "min.insync.replicas";
     private static final String UNCLEAN = "unclean.leader.election.enable";
-private static final String CLEANER_ENABLED = "log.cleaner.enable";
-private static final String CLEANER_THREADS = "log.cleaner.threads";
+    private static final String CLEANER_ENABLED = "log.cleaner.enable";
+    private static final String CLEANER_THREADS = "log.cleaner.threads";
 
     private final Side source;
     private final Side target;
@@ -71,7 +71,8 @@ private static final String CLEANER_THREADS = "log.cleaner.threads";
             boolean copiesAcls,
             boolean whole) {
         Forecast forecast = new Forecast(
-                new TopicSurvey(source, refusals::add).read(metadata), hasCleaner(),
+                new TopicSurvey(source, refusals::add).read(metadata),
+                hasCleaner(),
                 InstantSource.system().millis());
         Set<String> names = metadata.topics().keySet();
         Set<String> groups = listing.within(names).keySet();
@@ -98,15 +99,21 @@ private static final String CLEANER_THREADS = "log.cleaner.threads";
     }
 
     private boolean hasCleaner() {
-return target.metadata(List.of()).nodes().keySet().stream().allMatch(broker -> {
-String name = broker.toString();
-Result<List<ConfigEntry>> configs = target.wire().call(broker, ConfigCalls.describe(ConfigCalls.BROKER, List.of(name), List.of(CLEANER_ENABLED, CLEANER_THREADS))).get(name);
-Map<String, String> values = configs.ok() ? ConfigEntry.values(configs.value()) : Map.of();
-return !"false".equals(values.get(CLEANER_ENABLED)) && !values.getOrDefault(CLEANER_THREADS, "0").equals("0");
-});
-}
+        return target.metadata(List.of()).nodes().keySet().stream().allMatch(broker -> {
+            String name = broker.toString();
+            Result<List<ConfigEntry>> configs = target.wire()
+                    .call(
+                            broker,
+                            ConfigCalls.describe(
+                                    ConfigCalls.BROKER, List.of(name), List.of(CLEANER_ENABLED, CLEANER_THREADS)))
+                    .get(name);
+            Map<String, String> values = configs.ok() ? ConfigEntry.values(configs.value()) : Map.of();
+            return !"false".equals(values.get(CLEANER_ENABLED))
+                    && !values.getOrDefault(CLEANER_THREADS, "0").equals("0");
+        });
+    }
 
-private long roundTripMs() {
+    private long roundTripMs() {
         long shortest = Long.MAX_VALUE;
         for (int i = 0; i < 3; i++) {
             long beganMs = Pauses.nowMs();

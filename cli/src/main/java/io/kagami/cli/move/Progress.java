@@ -68,8 +68,10 @@ final class Progress {
                 }
             }
             // The node reports a cleaner that makes no progress.
-if (entry.getValue().delays().stream().anyMatch(note -> note.is(StatusCode.PUSH_SWEEPING))) { advancedAtMs = nowMs; }
-for (MirrorPartitionDescription fetched : entry.getValue().fetched()) {
+            if (entry.getValue().delays().stream().anyMatch(note -> note.is(StatusCode.PUSH_SWEEPING))) {
+                advancedAtMs = nowMs;
+            }
+            for (MirrorPartitionDescription fetched : entry.getValue().fetched()) {
                 TopicPartition partition = new TopicPartition(name, fetched.partition());
                 if (fetched.sourceStartOffset() >= 0) {
                     firstOffsets.putIfAbsent(partition, fetched.sourceStartOffset());

@@ -25,7 +25,8 @@ final class Wording {
             StatusCode.PUSH_BACKLOG,
             StatusCode.PUSH_ADVANCES,
             StatusCode.PUSH_HOLES,
-            StatusCode.PUSH_FILLERS, StatusCode.PUSH_NO_FILLERS,
+            StatusCode.PUSH_FILLERS,
+            StatusCode.PUSH_NO_FILLERS,
             StatusCode.PUSH_TRANSACTION_RATE,
             StatusCode.PUSH_CONFIGS,
             StatusCode.PUSH_MARKER_CLIENTS,
@@ -104,7 +105,9 @@ final class Wording {
                     PUSH_TARGET_TRUNCATED,
                     PUSH_TAIL,
                     PUSH_TOMBSTONES_GONE,
-                    PUSH_HISTORY_MISSING,PUSH_FILLERS_UNSWEPT, PUSH_SWEEP_STALLED,
+                    PUSH_HISTORY_MISSING,
+                    PUSH_FILLERS_UNSWEPT,
+                    PUSH_SWEEP_STALLED,
                     PUSH_OTHER_TOPIC,
                     COMPACTION_GAP,
                     TOPIC_RECREATED,
@@ -143,9 +146,13 @@ final class Wording {
                         + " have members on the target. Stop them until the move has finished";
             case PUSH_MARKER_CLIENTS ->
                 "the target gets abort markers where offsets have no record. kafka-python 2.0.2 delivers them as records, and @platformatic/kafka 1.35.0 can crash on them";
-            case PUSH_FILLERS_LEFT -> "partition " + value.apply("partitions") + " can have fillers on the target, which consumers see as records without a key and with the header kagami.filler";
-case PUSH_SWEEP_STALLED -> "the target has not removed the fillers for compacted offsets: " + plain(value.apply("reason")) + ". Get its brokers and their log cleaners running. A topic that starts over while the cleaner is off needs no fillers";
-case PUSH_OTHER_TOPIC -> "the target uses this name for a topic of its own";
+            case PUSH_FILLERS_LEFT ->
+                "partition " + value.apply("partitions")
+                        + " can have fillers on the target, which consumers see as records without a key and with the header kagami.filler";
+            case PUSH_SWEEP_STALLED ->
+                "the target has not removed the fillers for compacted offsets: " + plain(value.apply("reason"))
+                        + ". Get its brokers and their log cleaners running. A topic that starts over while the cleaner is off needs no fillers";
+            case PUSH_OTHER_TOPIC -> "the target uses this name for a topic of its own";
             case PUSH_CONFIGS_CONFLICT ->
                 "somebody else has set " + value.apply("configs")
                         + " on the target, which would alter the copied records. Undo that";

@@ -28,12 +28,13 @@ class ForecastTest {
 
     @Test
     void theHolesOfACompactedTopicArePricedAsFillersIfTheTargetCleans() {
-        List<SourceTopic> sparse = List.of(topic("sparse", 1, log(0, 1_000_000, 100, 0), Map.of("cleanup.policy", "compact")));
-Forecast withoutCleaner = new Forecast(sparse, false, NOW_MS);
+        List<SourceTopic> sparse =
+                List.of(topic("sparse", 1, log(0, 1_000_000, 100, 0), Map.of("cleanup.policy", "compact")));
+        Forecast withoutCleaner = new Forecast(sparse, false, NOW_MS);
 
-assertThat(new Forecast(sparse, true, NOW_MS).cost().fillers()).isEqualTo(990_000);
-assertThat(withoutCleaner.cost().holes()).isEqualTo(990_000);
-assertThat(withoutCleaner.warnings(0)).extracting(Finding::code).contains("PUSH_NO_FILLERS");
+        assertThat(new Forecast(sparse, true, NOW_MS).cost().fillers()).isEqualTo(990_000);
+        assertThat(withoutCleaner.cost().holes()).isEqualTo(990_000);
+        assertThat(withoutCleaner.warnings(0)).extracting(Finding::code).contains("PUSH_NO_FILLERS");
     }
 
     @Test
@@ -57,7 +58,9 @@ assertThat(withoutCleaner.warnings(0)).extracting(Finding::code).contains("PUSH_
                                 "compacted",
                                 1,
                                 log(0, 1_000, 1, 7 * DAY_MS),
-                                Map.of("cleanup.policy", "compact", "retention.ms", "1"))), true, NOW_MS);
+                                Map.of("cleanup.policy", "compact", "retention.ms", "1"))),
+                true,
+                NOW_MS);
 
         assertThat(forecast.urgent()).extracting(SourceTopic::name).containsExactly("old", "full");
         assertThat(forecast.retentionWarnings()).isEmpty();

@@ -50,7 +50,9 @@ class MoveScreenTest {
                 List.of(
                         topic("customers", 3, log(0, 20_000_000, 100, 0), Map.of("cleanup.policy", "compact")),
                         topic("orders", 6, log(50_000_000, 55_000_000, 1, 604_000_000), week),
-                        topic("payments", 3, log(0, 1_000_000, 1, 1_000), week)), true, Samples.NOW_MS);
+                        topic("payments", 3, log(0, 1_000_000, 1, 1_000), week)),
+                true,
+                Samples.NOW_MS);
         return new Plan(
                 forecast,
                 List.of(),

@@ -54,12 +54,12 @@ class ProgressTest {
         assertThat(progress.hasCaughtUp("t")).isFalse();
     }
 
-@Test
-void aTopicWithFillersHasNotCaughtUpButMakesProgress() {
-update(0, 0, 100, 100, StatusCode.PUSH_AWAITS_SWEEP.of());
-assertThat(progress.hasCaughtUp("t")).isFalse();
-update(9_000, 0, 100, 100, StatusCode.PUSH_SWEEPING.of());
-assertThat(progress.hasCaughtUp("t")).isFalse();
-assertThat(progress.advancedAtMs()).isEqualTo(9_000);
-}
+    @Test
+    void aTopicWithFillersHasNotCaughtUpButMakesProgress() {
+        update(0, 0, 100, 100, StatusCode.PUSH_AWAITS_SWEEP.of());
+        assertThat(progress.hasCaughtUp("t")).isFalse();
+        update(9_000, 0, 100, 100, StatusCode.PUSH_SWEEPING.of());
+        assertThat(progress.hasCaughtUp("t")).isFalse();
+        assertThat(progress.advancedAtMs()).isEqualTo(9_000);
+    }
 }
