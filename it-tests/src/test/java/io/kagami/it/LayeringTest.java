@@ -127,7 +127,7 @@ class LayeringTest {
             "io.kagami.protocol.security..*",
             "io.kagami.mirror.credentials..*",
             "io.kagami.broker.(tools.adopt|security.auth|monitoring)..*",
-            "io.kagami.broker.(Main|tools.AddScramCommand|LoggingSetupLoop|ShutdownLoop)");
+            "io.kagami.broker.(Main|InProcessNode|tools.AddScramCommand|LoggingSetupLoop|ShutdownLoop)");
 
     private static final String NOT_SIMULATED = String.join(
             "|",

@@ -9,6 +9,7 @@ import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclFilter;
 import io.kagami.protocol.acl.AclMessages;
 import io.kagami.protocol.acl.AclResource;
+import io.kagami.protocol.client.admin.MetadataCalls;
 import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.client.admin.SecurityCalls;
 import io.kagami.protocol.security.ClientName;
@@ -22,8 +23,6 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.message.DescribeClusterRequestData;
-import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -104,12 +103,9 @@ record AclCopy(Side source, Side target) {
     }
 
     private boolean mayAlterCluster() {
-        int operations = target.wire()
-                .ask(
-                        target.anyBroker(),
-                        new DescribeClusterRequestData().setIncludeClusterAuthorizedOperations(true),
-                        reply -> ((DescribeClusterResponseData) reply.body()).clusterAuthorizedOperations());
-        return (operations & (1 << AclOperation.ALTER.code())) != 0;
+        return (target.wire().call(target.anyBroker(), MetadataCalls.clusterOperations())
+                        & (1 << AclOperation.ALTER.code()))
+                != 0;
     }
 
     /** Kafka neither returns nor accepts stored credentials, so they cannot move. */

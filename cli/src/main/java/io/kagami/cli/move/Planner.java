@@ -8,19 +8,19 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.client.ClusterMetadata;
-import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.client.admin.ConfigCalls;
 import io.kagami.protocol.client.admin.ConfigEntry;
+import io.kagami.protocol.client.admin.Endpoint;
 import io.kagami.protocol.client.admin.GroupCalls;
 import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.client.admin.TopicCalls.NewTopic;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,13 +28,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.message.HeartbeatRequestData;
-import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -171,24 +169,15 @@ final class Planner {
                 : TopicSurvey.replicas(target, List.copyOf(metadata.topics().keySet()));
     }
 
-    /** A heartbeat needs the same ACL as a commit, changes nothing, and is authorized by any broker. */
     private void checkTargetGroups(Set<String> groups) {
         Wire wire = target.wire();
         List<String> denied = new ArrayList<>();
+        Endpoint broker = Endpoint.of(wire.client(), target.anyBroker());
         for (List<String> slice : TopicSurvey.slices(List.copyOf(groups), 200)) {
-            Map<String, CompletableFuture<Reply>> replies = new LinkedHashMap<>();
-            slice.forEach(group -> replies.put(
-                    group,
-                    wire.client()
-                            .send(
-                                    target.anyBroker(),
-                                    new HeartbeatRequestData().setGroupId(group).setMemberId("kagami-move"))));
-            replies.forEach((group, reply) -> {
-                if (wire.read(reply, response -> ((HeartbeatResponseData) response.body()).errorCode())
-                        == Errors.GROUP_AUTHORIZATION_FAILED.code()) {
-                    denied.add(group);
-                }
-            });
+            List<Boolean> allowed = wire.await(Tasks.all(slice.stream()
+                    .map(group -> GroupCalls.mayRead(group).sendTo(broker))
+                    .toList()));
+            IntStream.range(0, slice.size()).filter(i -> !allowed.get(i)).forEach(i -> denied.add(slice.get(i)));
         }
         if (!denied.isEmpty()) {
             refusals.add(Code.TARGET_DENIES.of(
@@ -271,13 +260,13 @@ final class Planner {
         if (topic.overrides().contains(UNCLEAN)) {
             configs.put(UNCLEAN, topic.configs().get(UNCLEAN));
         }
-        if (configs.isEmpty() && replicas == defaultReplicas) {
-            return Optional.empty();
-        }
-        // These return if the move is abandoned.
+        // The node would leave out those that equal the target's defaults, which can change.
         Stream.of("cleanup.policy", "retention.ms", "retention.bytes")
                 .filter(topic.overrides()::contains)
                 .forEach(key -> configs.put(key, topic.configs().get(key)));
+        if (configs.isEmpty() && replicas == defaultReplicas) {
+            return Optional.empty();
+        }
         return Optional.of(new NewTopic(topic.name(), topic.partitions().size(), replicas, configs));
     }
 }

@@ -77,7 +77,8 @@ final class Progress {
                     firstOffsets.putIfAbsent(partition, fetched.sourceStartOffset());
                 }
                 long start = firstOffsets.getOrDefault(partition, 0L);
-                long position = confirmed.getOrDefault(partition, 0L);
+                // Until the target has responded, the records that have left the buffer count as copied.
+                long position = confirmed.getOrDefault(partition, Math.max(start, fetched.destinationStartOffset()));
                 leading += Math.max(0, start - position);
                 copied += Math.max(0, position - start) * bytesPerOffset.applyAsDouble(name);
                 left += Math.max(0, topicEnds.getOrDefault(fetched.partition(), 0L) - Math.max(start, position))

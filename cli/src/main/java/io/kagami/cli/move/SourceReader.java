@@ -18,8 +18,6 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.DescribeProducersResponseData.ProducerState;
-import org.apache.kafka.common.message.ListTransactionsRequestData;
-import org.apache.kafka.common.message.ListTransactionsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Reads the source for a {@link SourceWatch}, as often as the size of the cluster allows. */
@@ -156,11 +154,9 @@ final class SourceReader {
     private Map<Long, String> transactionalIds() {
         Map<Long, String> ids = new HashMap<>();
         if (source.supports(ApiKeys.LIST_TRANSACTIONS)) {
-            metadata.nodes().keySet().forEach(broker -> source.wire()
-                    .ask(broker, new ListTransactionsRequestData(), reply ->
-                            (ListTransactionsResponseData) reply.body())
-                    .transactionStates()
-                    .forEach(row -> ids.put(row.producerId(), row.transactionalId())));
+            metadata.nodes()
+                    .keySet()
+                    .forEach(broker -> ids.putAll(source.wire().call(broker, LogCalls.transactionalIds())));
         }
         return ids;
     }

@@ -6,6 +6,7 @@ import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.ConfigCalls;
 import io.kagami.protocol.client.admin.ConfigEntry;
+import io.kagami.protocol.client.admin.MetadataCalls;
 import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.CommitFilter;
@@ -31,8 +32,6 @@ import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
-import org.apache.kafka.common.message.MetadataRequestData;
-import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Reads the configs and sizes of the source's topics, and samples their logs. */
@@ -117,18 +116,14 @@ final class TopicSurvey {
 
     /** A reassignment adds replicas to some partitions. */
     static Map<String, Integer> replicas(Side side, List<String> names) {
-        MetadataRequestData request = new MetadataRequestData()
-                .setAllowAutoTopicCreation(false)
-                .setTopics(names.stream()
-                        .map(name -> new MetadataRequestData.MetadataRequestTopic().setName(name))
-                        .toList());
         Map<String, Integer> replicas = new HashMap<>();
-        side.wire()
-                .ask(side.anyBroker(), request, reply -> (MetadataResponseData) reply.body())
-                .topics()
-                .forEach(topic -> topic.partitions()
-                        .forEach(row ->
-                                replicas.merge(topic.name(), row.replicaNodes().size(), Math::min)));
+        for (var topic : side.wire()
+                .call(side.anyBroker(), MetadataCalls.withReplicas(names))
+                .topics()) {
+            topic.partitions()
+                    .forEach(row ->
+                            replicas.merge(topic.name(), row.replicaNodes().size(), Math::min));
+        }
         return replicas;
     }
 

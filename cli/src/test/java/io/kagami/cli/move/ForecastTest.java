@@ -82,8 +82,10 @@ class ForecastTest {
     void aTopicIsCreatedHereOnlyIfTheTargetsDefaultsWouldWeakenIt() {
         LogSample log = log(0, 10, 1, 0);
         assertThat(Planner.creation(topic("t", 2, log, Map.of()), 3, 3)).isEmpty();
-        assertThat(Planner.creation(topic("t", 2, log, A_WEEK), 3, 1))
+        assertThat(Planner.creation(topic("t", 2, log, A_WEEK), 3, 3))
                 .contains(new TopicCalls.NewTopic("t", 2, 3, A_WEEK));
+        assertThat(Planner.creation(topic("t", 2, log, Map.of()), 3, 1))
+                .contains(new TopicCalls.NewTopic("t", 2, 3, Map.of()));
         assertThat(Planner.creation(topic("t", 2, log, Map.of("min.insync.replicas", "3")), 2, 2))
                 .contains(new TopicCalls.NewTopic("t", 2, 2, Map.of("min.insync.replicas", "2")));
     }

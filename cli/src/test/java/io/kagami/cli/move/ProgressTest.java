@@ -62,4 +62,9 @@ class ProgressTest {
         assertThat(progress.hasCaughtUp("t")).isFalse();
         assertThat(progress.advancedAtMs()).isEqualTo(9_000);
     }
+
+    @Test
+    void nothingIsFilledWhileTheTargetsOffsetIsUnknown() {
+        assertThat(update(0, 1_000, -1, 1_010).leading()).isZero();
+    }
 }

@@ -10,6 +10,8 @@ import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.HeartbeatRequestData;
+import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
@@ -133,5 +135,13 @@ public final class GroupCalls {
                                     () -> GroupDescription.of(row)));
                     return results.toMap();
                 });
+    }
+
+    /** Whether the principal may commit the group's offsets. A stranger's heartbeat needs the same ACL, changes nothing, and is authorized by any broker. */
+    public static Call<Boolean> mayRead(String group) {
+        return Call.of(
+                new HeartbeatRequestData().setGroupId(group).setMemberId("kagami-probe"),
+                HeartbeatResponseData.class,
+                response -> response.errorCode() != Errors.GROUP_AUTHORIZATION_FAILED.code());
     }
 }

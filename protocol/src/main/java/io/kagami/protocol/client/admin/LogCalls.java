@@ -2,6 +2,7 @@ package io.kagami.protocol.client.admin;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
@@ -21,6 +22,8 @@ import org.apache.kafka.common.message.DescribeTransactionsResponseData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
+import org.apache.kafka.common.message.ListTransactionsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Requests about a broker's logs and their producers. */
@@ -122,5 +125,14 @@ public final class LogCalls {
                 response -> Results.single(
                         response.topics(),
                         topic -> Results.single(topic.partitions(), row -> Result.status(row.errorCode(), null))));
+    }
+
+    /** The transactional IDs of one coordinator that the principal may describe, by producer ID. Needs Kafka 3.0. */
+    public static Call<Map<Long, String>> transactionalIds() {
+        return Call.of(new ListTransactionsRequestData(), ListTransactionsResponseData.class, response -> {
+            Map<Long, String> ids = new HashMap<>();
+            response.transactionStates().forEach(row -> ids.put(row.producerId(), row.transactionalId()));
+            return ids;
+        });
     }
 }

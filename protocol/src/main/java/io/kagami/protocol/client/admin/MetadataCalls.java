@@ -3,6 +3,8 @@ package io.kagami.protocol.client.admin;
 import io.kagami.protocol.client.ClusterClient;
 import io.kagami.protocol.client.MetadataExchange;
 import java.util.List;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
 
 /** The Metadata requests that {@link ClusterClient#metadata} cannot replace, because they concern one connection or need more fields. None creates a topic. */
@@ -20,5 +22,18 @@ public final class MetadataCalls {
                 MetadataExchange.named(topics).setIncludeTopicAuthorizedOperations(true),
                 MetadataResponseData.class,
                 response -> response);
+    }
+
+    /** Includes the replicas. */
+    public static Call<MetadataResponseData> withReplicas(List<String> topics) {
+        return Call.of(MetadataExchange.named(topics), MetadataResponseData.class, response -> response);
+    }
+
+    /** The operations that the principal may perform on the cluster, as a bit field. Needs Kafka 2.8. */
+    public static Call<Integer> clusterOperations() {
+        return Call.of(
+                new DescribeClusterRequestData().setIncludeClusterAuthorizedOperations(true),
+                DescribeClusterResponseData.class,
+                DescribeClusterResponseData::clusterAuthorizedOperations);
     }
 }
