@@ -1,5 +1,4 @@
 package io.kagami.log;
-import java.util.function.Predicate;
 
 import io.kagami.log.core.Pause;
 import io.kagami.log.disk.Disk;
@@ -16,6 +15,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -1,5 +1,4 @@
 package io.kagami.it.push;
-import java.util.Objects;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -26,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongUnaryOperator;
@@ -71,12 +71,16 @@ class LargeMoveIT {
         Random random = Seed.random("LargeMoveIT");
         byte[] noise = new byte[1 << 20];
         random.nextBytes(noise);
-        try (KafkaProducer<byte[], byte[]> producer = Fill.producer(source.bootstrap(), Map.of("batch.size", 256 << 10, "linger.ms", 100))) {
+        try (KafkaProducer<byte[], byte[]> producer =
+                Fill.producer(source.bootstrap(), Map.of("batch.size", 256 << 10, "linger.ms", 100))) {
             for (int i = 0; i < BYTES / RECORD_BYTES; i++) {
                 TopicPartition partition = PARTITIONS.get(i % PARTITIONS.size());
                 int from = random.nextInt(noise.length - RECORD_BYTES);
                 var unused = producer.send(new ProducerRecord<>(
-                        partition.topic(), partition.partition(), Fill.bytes("key-" + i), Arrays.copyOfRange(noise, from, from + RECORD_BYTES)));
+                        partition.topic(),
+                        partition.partition(),
+                        Fill.bytes("key-" + i),
+                        Arrays.copyOfRange(noise, from, from + RECORD_BYTES)));
             }
         }
         checksums = checksums(source);
@@ -91,7 +95,8 @@ class LargeMoveIT {
     @Test
     void theDirectoryStaysBelowOneGibibyteOnALargeDisk() throws IOException {
         Path dir = TestDirs.fresh("large-move-directory");
-        assertThat(move(dir, List.of(), pid -> size(dir.toFile()) + deletedButOpen(pid, dir))).isBetween(1L << 20, 1L << 30);
+        assertThat(move(dir, List.of(), pid -> size(dir.toFile()) + deletedButOpen(pid, dir)))
+                .isBetween(1L << 20, 1L << 30);
     }
 
     /** The file system's own count includes deleted files that are still open. */
@@ -103,13 +108,14 @@ class LargeMoveIT {
         assumeTrue(
                 Cli.works("unshare", "--map-root-user", "--mount", "sh", "-c", mount, dir.toString(), "true"),
                 "a small file system needs a mount namespace");
-        long peak = move(dir, List.of("unshare", "--map-root-user", "--mount", "sh", "-c", mount, dir.toString()), pid -> {
-            File mounted = new File("/proc/" + pid + "/root" + dir);
-            long free = mounted.getFreeSpace();
-            long total = mounted.getTotalSpace();
-            // Before the mount and after the exit, the path leads to no such file system.
-            return total == size ? total - free : 0;
-        });
+        long peak =
+                move(dir, List.of("unshare", "--map-root-user", "--mount", "sh", "-c", mount, dir.toString()), pid -> {
+                    File mounted = new File("/proc/" + pid + "/root" + dir);
+                    long free = mounted.getFreeSpace();
+                    long total = mounted.getTotalSpace();
+                    // Before the mount and after the exit, the path leads to no such file system.
+                    return total == size ? total - free : 0;
+                });
         assertThat(peak).isBetween(1L << 20, size - 1);
     }
 
@@ -121,19 +127,33 @@ class LargeMoveIT {
     private static long move(Path dir, List<String> launcher, LongUnaryOperator used) throws IOException {
         SourceKafka target = start("large-move-to");
         List<String> arguments = List.of(
-                "--from", source.bootstrap(), "--to", target.bootstrap(), "--topics", "all", "--dir", dir.toString(), "--yes", "--finish");
+                "--from",
+                source.bootstrap(),
+                "--to",
+                target.bootstrap(),
+                "--topics",
+                "all",
+                "--dir",
+                dir.toString(),
+                "--yes",
+                "--finish");
         Path logs = TestDirs.fresh(dir.getFileName() + "-output");
         try (RunningMove run = new RunningMove(logs, launcher, arguments)) {
             LongSummaryStatistics bytes = new LongSummaryStatistics();
             LongSummaryStatistics rss = new LongSummaryStatistics();
             long beganNanos = System.nanoTime();
-            Eventually.within(PATIENCE).pollInSameThread().pollInterval(Duration.ofMillis(50)).until(() -> {
-                bytes.accept(used.applyAsLong(run.pid()));
-                rss.accept(peakRss(run));
-                return !run.isAlive();
-            });
-            Announce.say("Moved " + (BYTES >> 20) + " MiB in " + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - beganNanos)
-                    + " s through " + dir.getFileName() + ", with a peak of " + (bytes.getMax() >> 20) + " MiB in " + bytes.getCount()
+            Eventually.within(PATIENCE)
+                    .pollInSameThread()
+                    .pollInterval(Duration.ofMillis(50))
+                    .until(() -> {
+                        bytes.accept(used.applyAsLong(run.pid()));
+                        rss.accept(peakRss(run));
+                        return !run.isAlive();
+                    });
+            Announce.say("Moved " + (BYTES >> 20) + " MiB in "
+                    + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - beganNanos)
+                    + " s through " + dir.getFileName() + ", with a peak of " + (bytes.getMax() >> 20) + " MiB in "
+                    + bytes.getCount()
                     + " samples, and a peak RSS of " + (rss.getMax() >> 20) + " MiB");
             run.awaitExit(0, "FINISHED");
             assertThat(checksums(target)).isEqualTo(checksums);
@@ -146,13 +166,18 @@ class LargeMoveIT {
     /** Counts all files, whatever their names. One that vanishes meanwhile has the length 0. */
     private static long size(File file) {
         File[] children = file.listFiles();
-        return children == null ? file.length() : Stream.of(children).mapToLong(LargeMoveIT::size).sum();
+        return children == null
+                ? file.length()
+                : Stream.of(children).mapToLong(LargeMoveIT::size).sum();
     }
 
     /** Such files still take space. */
     private static long deletedButOpen(long pid, Path dir) {
         File[] descriptors = Objects.requireNonNullElse(new File("/proc/" + pid + "/fd").listFiles(), new File[0]);
-        return Stream.of(descriptors).filter(descriptor -> isDeleted(descriptor, dir)).mapToLong(File::length).sum();
+        return Stream.of(descriptors)
+                .filter(descriptor -> isDeleted(descriptor, dir))
+                .mapToLong(File::length)
+                .sum();
     }
 
     private static boolean isDeleted(File descriptor, Path dir) {
@@ -183,19 +208,28 @@ class LargeMoveIT {
         Map<TopicPartition, CRC32C> sums = new HashMap<>();
         PARTITIONS.forEach(partition -> sums.put(partition, new CRC32C()));
         try (KafkaConsumer<byte[], byte[]> consumer = Reading.consumer(
-                kafka.bootstrap(), Map.of("isolation.level", "read_committed", "max.poll.records", 10_000, "receive.buffer.bytes", -1))) {
+                kafka.bootstrap(),
+                Map.of("isolation.level", "read_committed", "max.poll.records", 10_000, "receive.buffer.bytes", -1))) {
             consumer.assign(PARTITIONS);
-            Eventually.within(PATIENCE).pollInSameThread().pollInterval(Duration.ofMillis(1)).until(() -> {
-                for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(200))) {
-                    CRC32C sum = sums.get(new TopicPartition(record.topic(), record.partition()));
-                    sum.update(ByteBuffer.allocate(16).putLong(record.offset()).putLong(record.timestamp()).flip());
-                    sum.update(record.key());
-                    sum.update(record.value());
-                }
-                return PARTITIONS.stream().allMatch(partition -> consumer.position(partition) >= ends.get(partition.toString()));
-            });
+            Eventually.within(PATIENCE)
+                    .pollInSameThread()
+                    .pollInterval(Duration.ofMillis(1))
+                    .until(() -> {
+                        for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(200))) {
+                            CRC32C sum = sums.get(new TopicPartition(record.topic(), record.partition()));
+                            sum.update(ByteBuffer.allocate(16)
+                                    .putLong(record.offset())
+                                    .putLong(record.timestamp())
+                                    .flip());
+                            sum.update(record.key());
+                            sum.update(record.value());
+                        }
+                        return PARTITIONS.stream()
+                                .allMatch(partition -> consumer.position(partition) >= ends.get(partition.toString()));
+                    });
         }
-        return PARTITIONS.stream().collect(Collectors.toMap(partition -> partition, partition -> sums.get(partition).getValue()));
+        return PARTITIONS.stream().collect(Collectors.toMap(partition -> partition, partition -> sums.get(partition)
+                .getValue()));
     }
 
     private static SourceKafka start(String name) {

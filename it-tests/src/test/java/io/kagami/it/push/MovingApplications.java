@@ -1,9 +1,4 @@
 package io.kagami.it.push;
-import io.kagami.it.support.Seed;
-import org.apache.kafka.clients.admin.RecordsToDelete;
-import org.apache.kafka.clients.admin.NewPartitions;
-import org.apache.kafka.clients.admin.Admin;
-import org.awaitility.core.ThrowingRunnable;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,6 +6,7 @@ import io.kagami.it.support.Checkout;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.Reading;
+import io.kagami.it.support.Seed;
 import io.kagami.it.support.StreamsApp;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -30,12 +26,16 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.awaitility.core.ThrowingRunnable;
 
 /**
  * Applications that run through a move, and restart once: an idempotent and a transactional producer, an exactly-once Streams application, a
@@ -46,11 +46,13 @@ final class MovingApplications implements AutoCloseable {
     static final String COMPACTED = "shop-compacted";
     static final String TRANSACTIONAL = "shop-transactional";
     static final String GROUP = "readers";
-    static final List<String> STREAMS_TOPICS = List.of("sales", "totals", "totals-total-changelog", "totals-by-shop-repartition");
+    static final List<String> STREAMS_TOPICS =
+            List.of("sales", "totals", "totals-total-changelog", "totals-by-shop-repartition");
     static final List<String> GROUPS = List.of(GROUP, "totals");
 
     /** Lets the source's cleaner make the history's gaps soon. */
-    static final Map<String, String> SOURCE_CONFIG = Map.of("log.cleaner.backoff.ms", "500", "log.cleaner.dedupe.buffer.size", "8388608");
+    static final Map<String, String> SOURCE_CONFIG =
+            Map.of("log.cleaner.backoff.ms", "500", "log.cleaner.dedupe.buffer.size", "8388608");
 
     private static final Duration PAUSE = Duration.ofMillis(300);
     private static final int SALES_PER_STEP = 5;
@@ -75,7 +77,6 @@ final class MovingApplications implements AutoCloseable {
         offsetFile = dir.resolve("offsets");
     }
 
-    
     /** Creates a topic, which the running applications begin to use. */
     void create(String kafka, String topic, int partitions, Map<String, String> configs) {
         Fill.create(kafka, topic, partitions, configs);
@@ -84,9 +85,11 @@ final class MovingApplications implements AutoCloseable {
 
     void grow(String kafka, String topic, int partitions) {
         try (Admin admin = Fill.admin(kafka)) {
-            Fill.get(admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(partitions))).all());
+            Fill.get(admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(partitions)))
+                    .all());
         }
-        Eventually.succeeds(Pushes.PATIENCE, () -> assertThat(Eventually.ends(kafka, List.of(topic))).hasSize(partitions));
+        Eventually.succeeds(Pushes.PATIENCE, () -> assertThat(Eventually.ends(kafka, List.of(topic)))
+                .hasSize(partitions));
         topics.put(topic, partitions);
     }
 
@@ -103,7 +106,8 @@ final class MovingApplications implements AutoCloseable {
         Fill.create(source, "totals", 2, Map.of());
         Fill.everyKindOfBatch(source, PLAIN, 3, Seed.random("move"));
         try (Admin admin = Fill.admin(source)) {
-            Fill.get(admin.deleteRecords(Map.of(new TopicPartition(PLAIN, 1), RecordsToDelete.beforeOffset(20))).all());
+            Fill.get(admin.deleteRecords(Map.of(new TopicPartition(PLAIN, 1), RecordsToDelete.beforeOffset(20)))
+                    .all());
         }
         Writes.transactions(source, TRANSACTIONAL, 3);
         Writes.compact(source, COMPACTED, "old-");
@@ -138,7 +142,9 @@ final class MovingApplications implements AutoCloseable {
         Map<String, Long> ends = Eventually.ends(source, topics());
         return () -> {
             Map<String, Long> copied = Eventually.ends(target, topics());
-            assertThat(ends).allSatisfy((partition, end) -> assertThat(copied.getOrDefault(partition, -1L)).as(partition).isGreaterThan(end));
+            assertThat(ends).allSatisfy((partition, end) -> assertThat(copied.getOrDefault(partition, -1L))
+                    .as(partition)
+                    .isGreaterThan(end));
         };
     }
 
@@ -157,7 +163,8 @@ final class MovingApplications implements AutoCloseable {
         producers.close();
         List<VisibleRecord> expected = sorted(written);
         VisibleRecord.assertSame(VisibleRecord.read(bootstrap, List.copyOf(topics.keySet())), expected);
-        Eventually.within(Pushes.PATIENCE).until(() -> Math.min(readByGroup.size(), readByFile.size()) >= expected.size());
+        Eventually.within(Pushes.PATIENCE)
+                .until(() -> Math.min(readByGroup.size(), readByFile.size()) >= expected.size());
         streams.awaitTotals(sums);
         close();
         VisibleRecord.assertSame(sorted(readByGroup), expected);
@@ -165,7 +172,8 @@ final class MovingApplications implements AutoCloseable {
         assertThat(StreamsApp.totals(bootstrap))
                 .containsExactlyInAnyOrderElementsOf(IntStream.rangeClosed(1, SALES_PER_STEP)
                         .boxed()
-                        .flatMap(amount -> IntStream.rangeClosed(1, steps).mapToObj(step -> "shop-" + amount % 5 + " " + amount * step))
+                        .flatMap(amount -> IntStream.rangeClosed(1, steps)
+                                .mapToObj(step -> "shop-" + amount % 5 + " " + amount * step))
                         .toList());
     }
 
@@ -175,7 +183,8 @@ final class MovingApplications implements AutoCloseable {
 
     private Worker producers(String bootstrap) {
         KafkaProducer<byte[], byte[]> plain = Fill.producer(bootstrap, Map.of("compression.type", "lz4"));
-        KafkaProducer<byte[], byte[]> transactional = Fill.producer(bootstrap, Map.of("transactional.id", "shop", "compression.type", "zstd"));
+        KafkaProducer<byte[], byte[]> transactional =
+                Fill.producer(bootstrap, Map.of("transactional.id", "shop", "compression.type", "zstd"));
         transactional.initTransactions();
         return new Worker("producers", () -> produce(plain, transactional), () -> {
             plain.close();
@@ -188,7 +197,9 @@ final class MovingApplications implements AutoCloseable {
         steps++;
         transactional.beginTransaction();
         List<VisibleRecord> pending = write(transactional, TRANSACTIONAL);
-        topics.keySet().stream().filter(topic -> !topic.equals(TRANSACTIONAL)).forEach(topic -> written.addAll(write(plain, topic)));
+        topics.keySet().stream()
+                .filter(topic -> !topic.equals(TRANSACTIONAL))
+                .forEach(topic -> written.addAll(write(plain, topic)));
         StreamsApp.sell(plain, SALES_PER_STEP, sums);
         if (steps % 3 == 0) {
             transactional.abortTransaction();
@@ -205,12 +216,15 @@ final class MovingApplications implements AutoCloseable {
         int partitions = topics.get(topic);
         for (int i = 0; i < 3 * partitions; i++) {
             byte[] value = (steps + i) % 11 == 0 ? null : Fill.bytes("record " + i + " of step " + steps);
-            ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(topic, i % partitions, Fill.bytes("key-" + (steps + i) % 20), value);
+            ProducerRecord<byte[], byte[]> record =
+                    new ProducerRecord<>(topic, i % partitions, Fill.bytes("key-" + (steps + i) % 20), value);
             record.headers().add("step", Fill.bytes("" + steps)).add("none", null);
             records.add(record);
         }
         List<Future<RecordMetadata>> sent = records.stream().map(producer::send).toList();
-        return IntStream.range(0, sent.size()).mapToObj(i -> visible(records.get(i), Fill.get(sent.get(i)))).toList();
+        return IntStream.range(0, sent.size())
+                .mapToObj(i -> visible(records.get(i), Fill.get(sent.get(i))))
+                .toList();
     }
 
     private static VisibleRecord visible(ProducerRecord<byte[], byte[]> record, RecordMetadata stored) {
@@ -224,8 +238,9 @@ final class MovingApplications implements AutoCloseable {
     }
 
     private Worker group(String bootstrap) {
-        KafkaConsumer<byte[], byte[]> consumer =
-                Reading.consumer(bootstrap, Map.of("group.id", GROUP, "isolation.level", "read_committed", "metadata.max.age.ms", 2_000));
+        KafkaConsumer<byte[], byte[]> consumer = Reading.consumer(
+                bootstrap,
+                Map.of("group.id", GROUP, "isolation.level", "read_committed", "metadata.max.age.ms", 2_000));
         consumer.subscribe(Pattern.compile("shop-.*"));
         return new Worker(
                 GROUP,
@@ -254,20 +269,30 @@ final class MovingApplications implements AutoCloseable {
 
     private void assignFromFile(KafkaConsumer<byte[], byte[]> consumer) {
         List<TopicPartition> all = new ArrayList<>();
-        topics.forEach((topic, count) -> IntStream.range(0, count).forEach(number -> all.add(new TopicPartition(topic, number))));
+        topics.forEach((topic, count) ->
+                IntStream.range(0, count).forEach(number -> all.add(new TopicPartition(topic, number))));
         if (all.size() > consumer.assignment().size()) {
             consumer.assign(all);
             Map<String, Long> stored = new HashMap<>();
             if (Files.exists(offsetFile)) {
-                Checkout.read(offsetFile).lines().map(line -> line.split(" ", -1)).forEach(words -> stored.put(words[0], Long.parseLong(words[1])));
+                Checkout.read(offsetFile)
+                        .lines()
+                        .map(line -> line.split(" ", -1))
+                        .forEach(words -> stored.put(words[0], Long.parseLong(words[1])));
             }
-            consumer.beginningOffsets(all).forEach((partition, start) -> consumer.seek(partition, stored.getOrDefault(partition.toString(), start)));
+            consumer.beginningOffsets(all)
+                    .forEach((partition, start) ->
+                            consumer.seek(partition, stored.getOrDefault(partition.toString(), start)));
         }
     }
 
     private void store(KafkaConsumer<byte[], byte[]> consumer) {
         try {
-            Files.write(offsetFile, consumer.assignment().stream().map(partition -> partition + " " + consumer.position(partition)).toList());
+            Files.write(
+                    offsetFile,
+                    consumer.assignment().stream()
+                            .map(partition -> partition + " " + consumer.position(partition))
+                            .toList());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

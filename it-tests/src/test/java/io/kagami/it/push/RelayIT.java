@@ -1,12 +1,10 @@
 package io.kagami.it.push;
-import java.time.Duration;
 
 import static io.kagami.it.push.MovingApplications.PLAIN;
 import static io.kagami.it.push.MovingApplications.TRANSACTIONAL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.it.support.Eventually;
-import io.kagami.it.support.Fill;
 import io.kagami.it.support.FullTier;
 import io.kagami.it.support.Guide;
 import io.kagami.it.support.KagamiCluster;
@@ -14,6 +12,7 @@ import io.kagami.it.support.KagamiProcess;
 import io.kagami.it.support.SourceKafka;
 import io.kagami.it.support.Sources;
 import io.kagami.it.support.TestDirs;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -21,7 +20,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The guide's commands relay running applications through three Kagami nodes with default settings, while a node and a target broker are killed. */
+/** The guide's commands relay running applications through three Kagami nodes with default timeouts, while a node and a target broker are killed. */
 @FullTier
 class RelayIT {
     private static final Guide GUIDE = new Guide("docs/mirror/failback.md");
@@ -30,16 +29,19 @@ class RelayIT {
     @Timeout(value = 25, unit = TimeUnit.MINUTES)
     void applicationsRestartOnceWithExactResults() {
         Map<String, String> replicated = Map.of("default.replication.factor", "3", "min.insync.replicas", "2");
-        try (SourceKafka source = SourceKafka.start("relay-from", new SourceKafka.Spec("3.9.1", 1, MovingApplications.SOURCE_CONFIG, "512m"));
-                SourceKafka target = SourceKafka.start("relay-to", new SourceKafka.Spec(Sources.NEWEST, 3, replicated, "512m"));
-                KagamiCluster kagami = KagamiCluster.start("relay", 3, Map.of());
+        try (SourceKafka source = SourceKafka.start(
+                        "relay-from", new SourceKafka.Spec("3.9.1", 1, MovingApplications.SOURCE_CONFIG, "512m"));
+                SourceKafka target =
+                        SourceKafka.start("relay-to", new SourceKafka.Spec(Sources.NEWEST, 3, replicated, "512m"));
+                KagamiCluster kagami = KagamiCluster.start("relay", 3, replicated);
                 MovingApplications applications = new MovingApplications(TestDirs.fresh("relay-applications"))) {
             applications.start(source.bootstrap());
             kagami.awaitBrokers();
             applications.awaitProgress(source.bootstrap());
             List<String> topics = applications.topics();
             List<String> commands = GUIDE.code("Push to another cluster", "sh").stream()
-                    .map(line -> line.replace("new-kafka:9092", target.bootstrap()).replace("orders", String.join(",", topics)))
+                    .map(line -> line.replace("new-kafka:9092", target.bootstrap())
+                            .replace("orders", String.join(",", topics)))
                     .toList();
             assertThat(commands).hasSize(4);
             Guide.run("kagami mirrors create prod --source " + source.bootstrap(), kagami.bootstrap());
@@ -61,7 +63,8 @@ class RelayIT {
 
             applications.stop();
             commands.subList(2, 4).forEach(command -> Guide.run(command, kagami.bootstrap()));
-            VisibleRecord.assertSame(VisibleRecord.read(target.bootstrap(), topics), VisibleRecord.read(source.bootstrap(), topics));
+            VisibleRecord.assertSame(
+                    VisibleRecord.read(target.bootstrap(), topics), VisibleRecord.read(source.bootstrap(), topics));
 
             applications.restart(target.bootstrap());
             applications.awaitProgress(target.bootstrap());
@@ -72,6 +75,9 @@ class RelayIT {
     }
 
     private static void awaitCopy(MovingApplications applications, SourceKafka source, SourceKafka target) {
-        Eventually.within(RunningMove.PATIENCE).pollInterval(Duration.ofMillis(500)).ignoreExceptions().untilAsserted(applications.copyAdvances(source.bootstrap(), target.bootstrap()));
+        Eventually.within(RunningMove.PATIENCE)
+                .pollInterval(Duration.ofMillis(500))
+                .ignoreExceptions()
+                .untilAsserted(applications.copyAdvances(source.bootstrap(), target.bootstrap()));
     }
 }

@@ -56,13 +56,16 @@ final class RunningMove implements AutoCloseable {
         Eventually.within(PATIENCE)
                 .pollInterval(Duration.ofMillis(500))
                 .ignoreExceptions()
-                .failFast(() -> assertThat(isAlive()).as("still running: %s", printed()).isTrue())
+                .failFast(() ->
+                        assertThat(isAlive()).as("still running: %s", printed()).isTrue())
                 .untilAsserted(assertion);
     }
 
     /** Waits for the command's end, and returns its result. */
     Map<?, ?> awaitExit(int exitCode, String state) {
-        Eventually.within(PATIENCE).alias("the end of the command that writes " + err).until(() -> !isAlive());
+        Eventually.within(PATIENCE)
+                .alias("the end of the command that writes " + err)
+                .until(() -> !isAlive());
         assertThat(process.exitValue()).as("exit code: %s", printed()).isEqualTo(exitCode);
         Map<?, ?> result = (Map<?, ?>) JsonText.read(Checkout.read(out));
         assertThat(result.get("state")).isEqualTo(state);

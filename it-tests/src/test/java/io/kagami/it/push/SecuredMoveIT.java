@@ -1,19 +1,15 @@
 package io.kagami.it.push;
-import io.kagami.it.support.Checkout;
-import java.util.regex.Pattern;
-import java.util.Locale;
 
-import static io.kagami.it.push.MovingApplications.COMPACTED;
 import static io.kagami.it.push.MovingApplications.PLAIN;
 import static io.kagami.it.push.MovingApplications.TRANSACTIONAL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.it.support.Announce;
+import io.kagami.it.support.Checkout;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.FullTier;
 import io.kagami.it.support.Reading;
-import io.kagami.it.support.Seed;
 import io.kagami.it.support.Sources;
 import io.kagami.it.support.TestDirs;
 import io.kagami.it.support.security.SecuredKafka;
@@ -21,12 +17,12 @@ import io.kagami.it.support.security.TestAcls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.admin.NewPartitions;
-import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Timeout;
@@ -40,7 +36,6 @@ class SecuredMoveIT {
     private static final String USER = "mover";
     private static final String LATE = "shop-late";
 
-
     private Path dir;
 
     @ParameterizedTest
@@ -50,21 +45,34 @@ class SecuredMoveIT {
         dir = TestDirs.fresh("secured-move-" + version);
         assertThat(rights("Source"))
                 .as("rights with which the source's authorizer refuses every write and commit")
-                .isSubsetOf("READ TOPIC *", "DESCRIBE_CONFIGS TOPIC *", "DESCRIBE GROUP *", "DESCRIBE CLUSTER kafka-cluster");
+                .isSubsetOf(
+                        "READ TOPIC *",
+                        "DESCRIBE_CONFIGS TOPIC *",
+                        "DESCRIBE GROUP *",
+                        "DESCRIBE CLUSTER kafka-cluster");
         try (SecuredKafka source = new SecuredKafka("move-from-" + version, version);
                 SecuredKafka target = new SecuredKafka("move-to-" + version, Sources.NEWEST);
                 MovingApplications applications = new MovingApplications(dir)) {
             startSource(source, version);
-            
+
             applications.start(source.plaintext());
             startTarget(target);
             List<String> clusters = List.of(
-                    "--from-config", login(source, "Source"), "--to-config", login(target, "Target"), "--topics", "all", "--yes");
+                    "--from-config",
+                    login(source, "Source"),
+                    "--to-config",
+                    login(target, "Target"),
+                    "--topics",
+                    "all",
+                    "--yes");
             applications.awaitProgress(source.plaintext());
 
             // With --finish, the command cannot end before it is killed.
-            try (RunningMove run = move(Stream.concat(clusters.stream(), Stream.of("--finish")).toList())) {
-                run.await(() -> assertThat(Eventually.ends(target.plaintext(), List.of(PLAIN)).values()).anyMatch(end -> end > 0));
+            try (RunningMove run =
+                    move(Stream.concat(clusters.stream(), Stream.of("--finish")).toList())) {
+                run.await(() -> assertThat(Eventually.ends(target.plaintext(), List.of(PLAIN))
+                                .values())
+                        .anyMatch(end -> end > 0));
                 run.kill9();
             }
             try (RunningMove run = move(clusters)) {
@@ -76,12 +84,18 @@ class SecuredMoveIT {
             try (RunningMove run = move(List.of("--finish"))) {
                 run.await(applications.copyAdvances(source.plaintext(), target.plaintext()));
                 applications.create(source.plaintext(), LATE, 2, Map.of("retention.ms", "864000000"));
-                
+
                 applications.grow(source.plaintext(), PLAIN, 5);
                 run.await(applications.copyAdvances(source.plaintext(), target.plaintext()));
 
-                killed = Fill.get(target.admin().describeTopics(List.of(TRANSACTIONAL)).allTopicNames())
-                        .get(TRANSACTIONAL).partitions().get(0).leader().id();
+                killed = Fill.get(target.admin()
+                                .describeTopics(List.of(TRANSACTIONAL))
+                                .allTopicNames())
+                        .get(TRANSACTIONAL)
+                        .partitions()
+                        .get(0)
+                        .leader()
+                        .id();
                 Announce.say("Killing broker " + killed + " of the target");
                 target.process().kill(killed);
                 run.await(applications.copyAdvances(source.plaintext(), target.plaintext()));
@@ -90,7 +104,7 @@ class SecuredMoveIT {
             applications.grow(source.plaintext(), TRANSACTIONAL, 4);
 
             Map<String, Object> left;
- Map<String, Map<String, String>> configs = TopicConfigs.read(source.plaintext(), applications.topics());
+            Map<String, Map<String, String>> configs = TopicConfigs.read(source.plaintext(), applications.topics());
             try (RunningMove run = move(List.of("--finish"))) {
                 target.process().resume(killed);
                 applications.awaitProgress(source.plaintext());
@@ -100,20 +114,22 @@ class SecuredMoveIT {
                 VisibleRecord.read(source.plaintext(), applications.topics());
                 left = offsets(source, applications.topics());
                 Map<?, ?> result = run.awaitExit(0, "FINISHED");
-                assertThat(result.get("topics")).isEqualTo(applications.topics().stream().sorted().toList());
+                assertThat(result.get("topics"))
+                        .isEqualTo(applications.topics().stream().sorted().toList());
             }
 
             List<VisibleRecord> records = VisibleRecord.read(source.plaintext(), applications.topics());
             VisibleRecord.assertSame(VisibleRecord.read(target.plaintext(), applications.topics()), records);
             assertThat(offsets(target, applications.topics())).isEqualTo(left);
-assertConfigsMoved(configs, target);
+            assertConfigsMoved(configs, target);
             Announce.say(records.size() + " records are equal; " + left);
 
             applications.restart(target.plaintext());
             applications.awaitProgress(target.plaintext());
             applications.finishAndAssertExact(target.plaintext());
             assertThat(offsets(source, applications.topics())).isEqualTo(left);
-assertThat(TopicConfigs.read(source.plaintext(), applications.topics())).isEqualTo(configs);
+            assertThat(TopicConfigs.read(source.plaintext(), applications.topics()))
+                    .isEqualTo(configs);
         }
     }
 
@@ -121,7 +137,11 @@ assertThat(TopicConfigs.read(source.plaintext(), applications.topics())).isEqual
         source.scramListener(LISTENER);
         source.configure(MovingApplications.SOURCE_CONFIG);
         if (version.startsWith("2.")) {
-            source.configure(Map.of("authorizer.class.name", "kafka.security.authorizer.AclAuthorizer", "super.users", "User:ANONYMOUS"));
+            source.configure(Map.of(
+                    "authorizer.class.name",
+                    "kafka.security.authorizer.AclAuthorizer",
+                    "super.users",
+                    "User:ANONYMOUS"));
         }
         source.start();
     }
@@ -134,7 +154,11 @@ assertThat(TopicConfigs.read(source.plaintext(), applications.topics())).isEqual
 
     /** Returns the client file of a user with only the rights that the guide requires on that side. */
     private String login(SecuredKafka kafka, String side) throws Exception {
-        TestAcls.create(kafka.admin(), rights(side).stream().map(right -> "ALLOW " + USER + " " + right).toArray(String[]::new));
+        TestAcls.create(
+                kafka.admin(),
+                rights(side).stream()
+                        .map(right -> "ALLOW " + USER + " " + right)
+                        .toArray(String[]::new));
         return kafka.scramClient(LISTENER, USER).write(dir).toString();
     }
 
@@ -145,21 +169,18 @@ assertThat(TopicConfigs.read(source.plaintext(), applications.topics())).isEqual
                 .results()
                 .flatMap(match -> Stream.of(match.group(2).replace("`", "").split(", ", -1))
                         .map(operation -> operation.replace("Configs", "_Configs") + " " + match.group(1))
-                        .map(right -> right.toUpperCase(Locale.ROOT) + (right.endsWith("Cluster") ? " kafka-cluster" : " *")))
+                        .map(right ->
+                                right.toUpperCase(Locale.ROOT) + (right.endsWith("Cluster") ? " kafka-cluster" : " *")))
                 .toList();
     }
 
-    
-    
-
-    
-
     private RunningMove move(List<String> arguments) throws IOException {
-        return new RunningMove(dir, List.of(), Stream.concat(Stream.of("--dir", dir.resolve("move").toString()), arguments.stream()).toList());
+        return new RunningMove(
+                dir,
+                List.of(),
+                Stream.concat(Stream.of("--dir", dir.resolve("move").toString()), arguments.stream())
+                        .toList());
     }
-
-    
-    
 
     /** The start and end offsets of the topics, and the offsets of the groups. */
     private static Map<String, Object> offsets(SecuredKafka kafka, List<String> topics) {
@@ -173,7 +194,8 @@ assertThat(TopicConfigs.read(source.plaintext(), applications.topics())).isEqual
         }
         for (String group : MovingApplications.GROUPS) {
             Fill.get(kafka.admin().listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata())
-                    .forEach((partition, offset) -> state.put(group + " in " + partition, offset.offset() + " " + offset.metadata()));
+                    .forEach((partition, offset) ->
+                            state.put(group + " in " + partition, offset.offset() + " " + offset.metadata()));
         }
         return state;
     }
@@ -184,7 +206,9 @@ assertThat(TopicConfigs.read(source.plaintext(), applications.topics())).isEqual
             Map<String, String> expected = new TreeMap<>(configs.get(topic));
             expected.put("message.timestamp.after.max.ms", Long.toString(Long.MAX_VALUE));
             assertThat(expected).as(topic).containsAllEntriesOf(found);
- expected.forEach((key, value) -> assertThat(MoveRun.config(target.plaintext(), topic, key)).as("%s of %s", key, topic).isEqualTo(value));
+            expected.forEach((key, value) -> assertThat(MoveRun.config(target.plaintext(), topic, key))
+                    .as("%s of %s", key, topic)
+                    .isEqualTo(value));
         });
     }
 }

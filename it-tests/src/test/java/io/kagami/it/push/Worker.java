@@ -29,7 +29,9 @@ final class Worker implements AutoCloseable {
 
     void awaitSteps(int count) {
         long goal = steps.get() + count;
-        Eventually.within(Pushes.PATIENCE).pollInterval(Duration.ofMillis(200)).until(() -> run.isDone() || steps.get() >= goal);
+        Eventually.within(Pushes.PATIENCE)
+                .pollInterval(Duration.ofMillis(200))
+                .until(() -> run.isDone() || steps.get() >= goal);
         run.getNow(null);
     }
 

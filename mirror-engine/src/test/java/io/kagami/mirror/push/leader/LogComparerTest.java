@@ -1,9 +1,9 @@
 package io.kagami.mirror.push.leader;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static io.kagami.mirror.MirrorFixture.PARTITION;
 import static io.kagami.mirror.MirrorFixture.TOPIC_ID;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.mirror.MirrorFixture;
 import io.kagami.mirror.StubSource;
