@@ -1,4 +1,6 @@
 package io.kagami.mirror.push.coordinator;
+import java.util.Collections;
+
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -43,6 +45,8 @@ final class PushStages {
 
     /** A broker describes a new config slightly before its logs use it. */
     private static final long CONFIG_DELAY_MS = 1_000;
+
+    private static final long BUFFER_CONFIG_DELAY_MS = 150;
 
     private final PushPeers peers;
     private final Supplier<List<String>> changedTopics;
@@ -216,7 +220,7 @@ final class PushStages {
         return peers.targetOf(topic)
                 .thenCompose(found -> rememberCarriedOver(topic, found, local)
                         .thenCompose(
-                                baseline -> apply(topic, found, configs -> configs.afterHandover(baseline, local))))
+                                baseline -> apply(topic, found, configs -> peers.finalConfigs(topic.name(), configs, baseline, local))))
                 .whenComplete((restored, failure) -> {
                     busy.remove(topic.name());
                     advance(topic.name());
@@ -227,13 +231,25 @@ final class PushStages {
             PushedTopic topic, TargetTopics.Topic found, DestinationConfigs local) {
         TargetConfigs.Baseline baseline = topic.push().configBaseline();
         return peers.topics().configs(topic.name(), found.controller()).thenCompose(configs -> {
-            List<String> unknown = baseline.unknown(configs.afterHandover(baseline, local));
+            List<String> unknown = baseline.unknown(peers.finalConfigs(topic.name(), configs, baseline, local));
             TargetMemory memory = peers.memory(topic.name()).plusCarriedOver(unknown);
             return unknown.isEmpty()
                     ? completedFuture(baseline)
                     : peers.remember(topic.topicId(), memory)
                             .thenApply(stored -> topic.push().with(memory).configBaseline());
         });
+    }
+
+    /** A move waits less where a late config can at most reject a write. After its handover, nothing writes before the applications have restarted. */
+    private long configDelayMs(PushedTopic topic) {
+        Push push = topic.push();
+        boolean harmless = push.stage().isReadOnly()
+                || (push.stage() == Push.Stage.PREPARING
+                        && push.target().sealBytes() == 0
+                        && Collections.disjoint(
+                                push.target().configs().forPush(peers.localConfigs(topic.name())).keySet(),
+                                TargetConfigs.ALTERING_RECORDS));
+        return peers.mirror().isBuffer() && harmless ? BUFFER_CONFIG_DELAY_MS : CONFIG_DELAY_MS;
     }
 
     /** Completes when every broker has the configs. */
@@ -254,8 +270,7 @@ final class PushStages {
                             }
                             return target.alter(topic.name(), changes.apply(configs), false);
                         }))
-                // After a move's handover, nothing writes before the applications have restarted.
-                .thenCompose(altered -> peers.flow().delay(peers.mirror().isBuffer() && topic.push().stage().isReadOnly() ? peers.pollMs() : CONFIG_DELAY_MS))
+                .thenCompose(altered -> peers.flow().delay(configDelayMs(topic)))
                 .thenCompose(later -> Tasks.all(found.brokers().stream()
                         .map(broker -> target.configs(topic.name(), broker))
                         .toList()))
