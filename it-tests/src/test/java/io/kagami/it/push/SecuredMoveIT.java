@@ -121,7 +121,7 @@ class SecuredMoveIT {
             List<VisibleRecord> records = VisibleRecord.read(source.plaintext(), applications.topics());
             VisibleRecord.assertSame(VisibleRecord.read(target.plaintext(), applications.topics()), records);
             assertThat(offsets(target, applications.topics())).isEqualTo(left);
-            assertConfigsMoved(configs, target);
+            assertConfigsMoved(configs, source, target);
             Announce.say(records.size() + " records are equal; " + left);
 
             applications.restart(target.plaintext());
@@ -200,15 +200,14 @@ class SecuredMoveIT {
         return state;
     }
 
-    /** The source's overrides apply, and none of the push is left. Kafka 4.0 has lowered one default, so the topics get the source's value. */
-    private static void assertConfigsMoved(Map<String, Map<String, String>> configs, SecuredKafka target) {
+    /** Each override of either cluster has the source's value in effect, so none of the push is left. */
+    private static void assertConfigsMoved(Map<String, Map<String, String>> configs, SecuredKafka source, SecuredKafka target) {
         TopicConfigs.read(target.plaintext(), List.copyOf(configs.keySet())).forEach((topic, found) -> {
             Map<String, String> expected = new TreeMap<>(configs.get(topic));
+            // Kafka 2.8 has no such limit, and 4.0 has lowered its default.
             expected.put("message.timestamp.after.max.ms", Long.toString(Long.MAX_VALUE));
-            assertThat(expected).as(topic).containsAllEntriesOf(found);
-            expected.forEach((key, value) -> assertThat(MoveRun.config(target.plaintext(), topic, key))
-                    .as("%s of %s", key, topic)
-                    .isEqualTo(value));
+            found.keySet().forEach(key -> expected.computeIfAbsent(key, inherited -> MoveRun.config(source.plaintext(), topic, inherited)));
+            expected.forEach((key, value) -> assertThat(MoveRun.config(target.plaintext(), topic, key)).as("%s of %s", key, topic).isEqualTo(value));
         });
     }
 }
