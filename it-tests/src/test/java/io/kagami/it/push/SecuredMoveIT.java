@@ -201,13 +201,18 @@ class SecuredMoveIT {
     }
 
     /** Each override of either cluster has the source's value in effect, so none of the push is left. */
-    private static void assertConfigsMoved(Map<String, Map<String, String>> configs, SecuredKafka source, SecuredKafka target) {
+    private static void assertConfigsMoved(
+            Map<String, Map<String, String>> configs, SecuredKafka source, SecuredKafka target) {
         TopicConfigs.read(target.plaintext(), List.copyOf(configs.keySet())).forEach((topic, found) -> {
             Map<String, String> expected = new TreeMap<>(configs.get(topic));
             // Kafka 2.8 has no such limit, and 4.0 has lowered its default.
             expected.put("message.timestamp.after.max.ms", Long.toString(Long.MAX_VALUE));
-            found.keySet().forEach(key -> expected.computeIfAbsent(key, inherited -> MoveRun.config(source.plaintext(), topic, inherited)));
-            expected.forEach((key, value) -> assertThat(MoveRun.config(target.plaintext(), topic, key)).as("%s of %s", key, topic).isEqualTo(value));
+            found.keySet()
+                    .forEach(key -> expected.computeIfAbsent(
+                            key, inherited -> MoveRun.config(source.plaintext(), topic, inherited)));
+            expected.forEach((key, value) -> assertThat(MoveRun.config(target.plaintext(), topic, key))
+                    .as("%s of %s", key, topic)
+                    .isEqualTo(value));
         });
     }
 }
