@@ -79,7 +79,9 @@ public record Flow(MirrorExecutor loop) {
         return this.<T>on(attempt(step))
                 .exceptionallyCompose(failure -> failure instanceof Halt || loop.elapsedMs() >= deadlineMs
                         ? CompletableFuture.failedFuture(failure)
-                        : delay(pauseMs).thenCompose(later -> retry(deadlineMs - loop.elapsedMs(), Math.min(RETRY_MS, 2 * pauseMs), step)));
+                        : delay(pauseMs)
+                                .thenCompose(later ->
+                                        retry(deadlineMs - loop.elapsedMs(), Math.min(RETRY_MS, 2 * pauseMs), step)));
     }
 
     /** See {@link Pacer#each}. The tasks may complete on any thread. */

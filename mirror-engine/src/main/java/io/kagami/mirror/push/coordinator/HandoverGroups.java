@@ -166,7 +166,6 @@ final class HandoverGroups {
         return PushResults.naming(StatusCode.HANDOVER_TRIAL_COMMITS, groups).findAny();
     }
 
-    
     /**
      * Completes with what keeps the groups from moving. Unless it is forced, nothing is committed while a group has members here, and it fails if
      * an offset changes meanwhile.

@@ -94,12 +94,14 @@ record PushPeers(
         long pushId = mirror.pushed(topic).map(found -> found.push().id()).orElse(Long.MAX_VALUE);
         return mirror.cluster()
                 .topic(topic)
-                .filter(local -> local.role().isRelayed() || (local.role().isStopped() && pushId < local.desiredIndex()))
+                .filter(local ->
+                        local.role().isRelayed() || (local.role().isStopped() && pushId < local.desiredIndex()))
                 .isPresent();
     }
 
     /** The changes that a handover makes to these configs of the target. */
-    Map<String, String> finalConfigs(String topic, TargetConfigs current, TargetConfigs.Baseline baseline, DestinationConfigs local) {
+    Map<String, String> finalConfigs(
+            String topic, TargetConfigs current, TargetConfigs.Baseline baseline, DestinationConfigs local) {
         return wasRelayed(topic) ? current.afterRelay(baseline, local) : current.afterHandover(baseline, local);
     }
 

@@ -199,7 +199,8 @@ final class PushPlan {
             Map<String, String> overrides = template.configs().overrides();
             notices.add(StatusCode.PUSH_CREATES
                     .of(local.partitions(), template.replicas())
-                    .with("side", undo ? "source" : "target").with("configs", overrides.isEmpty() ? null : TargetConfigs.describe(overrides)));
+                    .with("side", undo ? "source" : "target")
+                    .with("configs", overrides.isEmpty() ? null : TargetConfigs.describe(overrides)));
             Map<String, String> excluded = template.configs().excludedOverrides(peers.localConfigs(local.name()));
             if (!excluded.isEmpty()) {
                 notices.add(StatusCode.PUSH_EXCLUDED_CONFIGS.of(TargetConfigs.describe(excluded)));

@@ -1,6 +1,4 @@
 package io.kagami.mirror.push.coordinator;
-import java.util.Collections;
-
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -24,6 +22,7 @@ import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -219,8 +218,8 @@ final class PushStages {
         DestinationConfigs local = peers.localConfigs(topic.name());
         return peers.targetOf(topic)
                 .thenCompose(found -> rememberCarriedOver(topic, found, local)
-                        .thenCompose(
-                                baseline -> apply(topic, found, configs -> peers.finalConfigs(topic.name(), configs, baseline, local))))
+                        .thenCompose(baseline -> apply(
+                                topic, found, configs -> peers.finalConfigs(topic.name(), configs, baseline, local))))
                 .whenComplete((restored, failure) -> {
                     busy.remove(topic.name());
                     advance(topic.name());
@@ -247,7 +246,10 @@ final class PushStages {
                 || (push.stage() == Push.Stage.PREPARING
                         && push.target().sealBytes() == 0
                         && Collections.disjoint(
-                                push.target().configs().forPush(peers.localConfigs(topic.name())).keySet(),
+                                push.target()
+                                        .configs()
+                                        .forPush(peers.localConfigs(topic.name()))
+                                        .keySet(),
                                 TargetConfigs.ALTERING_RECORDS));
         return peers.mirror().isBuffer() && harmless ? BUFFER_CONFIG_DELAY_MS : CONFIG_DELAY_MS;
     }

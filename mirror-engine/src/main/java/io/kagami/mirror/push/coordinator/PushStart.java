@@ -374,6 +374,8 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
     }
 
     private <T> CompletableFuture<T> retry(Supplier<CompletableFuture<T>> step) {
-        return peers.mirror().isBuffer() ? peers.flow().retry(PushPeers.RETRY_MS, peers.pollMs(), step) : peers.flow().retry(PushPeers.RETRY_MS, step);
+        return peers.mirror().isBuffer()
+                ? peers.flow().retry(PushPeers.RETRY_MS, peers.pollMs(), step)
+                : peers.flow().retry(PushPeers.RETRY_MS, step);
     }
 }

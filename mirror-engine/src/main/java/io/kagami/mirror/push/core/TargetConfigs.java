@@ -305,7 +305,8 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
         return restore(baseline, local, key -> isCarriedOver(key, local), true);
     }
 
-    private Map<String, String> restore(Baseline baseline, DestinationConfigs local, Predicate<String> carriedOver, boolean keepsOverrides) {
+    private Map<String, String> restore(
+            Baseline baseline, DestinationConfigs local, Predicate<String> carriedOver, boolean keepsOverrides) {
         Map<String, String> changes = new TreeMap<>();
         values.forEach((key, now) -> {
             TargetConfigs before = isChangedByPush(key)
@@ -313,7 +314,9 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
                                     && (baseline.hasCarriedOver(key, now) || baseline.isSetBySweep(key, now, local)))
                     ? baseline.original()
                     : this;
-            String wanted = carriedOver.test(key) && (!local.value(key).equals(before.values.get(key)) || (keepsOverrides && local.overrides().containsKey(key)))
+            String wanted = carriedOver.test(key)
+                            && (!local.value(key).equals(before.values.get(key))
+                                    || (keepsOverrides && local.overrides().containsKey(key)))
                     ? local.value(key)
                     : before.override(key);
             if (!Objects.equals(wanted, override(key))) {

@@ -48,7 +48,9 @@ final class BufferDrops {
 
     /** The log start offset is durable, so it tells a successor what was compared, unless the source's deletions explain it. */
     long droppedOffset(LeaderLog log) {
-        boolean dropped = mirror.isBuffer() && log.deletedOffset() >= 0 && log.deletedOffset() < log.view().startOffset();
+        boolean dropped = mirror.isBuffer()
+                && log.deletedOffset() >= 0
+                && log.deletedOffset() < log.view().startOffset();
         return dropped ? log.view().startOffset() : 0;
     }
 

@@ -1,13 +1,8 @@
 package io.kagami.mirror.push.leader;
-import io.kagami.log.NotLocalException;
-import java.util.Objects;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.nio.ByteBuffer;
-
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.log.NotLocalException;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalPushes;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -17,9 +12,13 @@ import io.kagami.mirror.source.RangeReader;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.MalformedRecords;
+import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
@@ -97,7 +96,7 @@ final class LogComparer {
             }
             return context.scan(pair.id(), from, log -> {
                         ByteBuffer arena = arena(fetched.batches().remaining());
-RecordComparison comparison = new RecordComparison(pair.rules(), local(log, arena));
+                        RecordComparison comparison = new RecordComparison(pair.rules(), local(log, arena));
                         Batches target = Batches.of(
                                 fetched.batches(),
                                 next -> fetched.aborted(),
@@ -106,9 +105,9 @@ RecordComparison comparison = new RecordComparison(pair.rules(), local(log, aren
                             throw new MalformedRecords("the target has responded with batches below offset " + from);
                         }
                         Result result = comparison.run(target, from, to);
-if (arena.isDirect()) {
-arenas.add(arena);
-}
+                        if (arena.isDirect()) {
+                            arenas.add(arena);
+                        }
                         return onlyOnTarget
                                 .apply(comparison.onlyOnTarget(), () -> hashAt(target, result.nextOffset() - 1))
                                 .thenApply(taken -> result);
@@ -197,7 +196,8 @@ arenas.add(arena);
     private ByteBuffer arena(int stepBytes) {
         return stepBytes < LOCAL_READ_BYTES
                 ? ByteBuffer.allocate(0)
-                : Objects.requireNonNullElseGet(arenas.poll(), () -> ByteBuffer.allocateDirect(ARENA_BYTES)).clear();
+                : Objects.requireNonNullElseGet(arenas.poll(), () -> ByteBuffer.allocateDirect(ARENA_BYTES))
+                        .clear();
     }
 
     private static ByteBuffer take(ByteBuffer arena, int size) {
@@ -220,7 +220,11 @@ arenas.add(arena);
                 log.view().compactedTo(),
                 log.view().removals().endOffset(),
                 log.view()::epochAt,
-                from -> NotLocalException.await(() -> Batches.read(log, from, arena.isDirect() ? 2 * LOCAL_READ_BYTES : LOCAL_READ_BYTES, size -> take(arena, size))));
+                from -> NotLocalException.await(() -> Batches.read(
+                        log,
+                        from,
+                        arena.isDirect() ? 2 * LOCAL_READ_BYTES : LOCAL_READ_BYTES,
+                        size -> take(arena, size))));
     }
 
     /** Ends at the first difference. */

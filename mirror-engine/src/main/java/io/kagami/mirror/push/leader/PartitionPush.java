@@ -159,8 +159,7 @@ final class PartitionPush {
             writer.stop(null);
         } else if (writer != null) {
             compareOn();
-            if (sweep.needsCheckpoint(confirmed)
-                    || (store.stored().verifiedOffset() < compared && isComplete())) {
+            if (sweep.needsCheckpoint(confirmed) || (store.stored().verifiedOffset() < compared && isComplete())) {
                 checkpoint();
             }
             if (push.hasFillers() && writer.isIdle() && loop.elapsedMs() >= retryAtMs) {
@@ -193,8 +192,8 @@ final class PartitionPush {
         roundIndex = push.index();
         then(Flow.attempt(() -> {
                     LeaderLog local = context.log(id);
-PushWriter.Checked checked = PushWriter.Checked.of(local);
-resume(local);
+                    PushWriter.Checked checked = PushWriter.Checked.of(local);
+                    resume(local);
                     return check.read()
                             .thenCompose(log -> {
                                 seen = log;

@@ -121,7 +121,8 @@ class TargetConfigsTest {
         DestinationConfigs local = local(overrides);
         TargetConfigs pushed = altered(before, before.forPush(local));
 
-        Map<String, String> changes = pushed.afterRelay(new TargetConfigs.Baseline(before.original(), List.of()), local);
+        Map<String, String> changes =
+                pushed.afterRelay(new TargetConfigs.Baseline(before.original(), List.of()), local);
 
         assertThat(altered(pushed, changes).overrides()).isEqualTo(overrides);
         assertThat(afterHandover(before, local)).isEmpty();
