@@ -33,7 +33,10 @@ class HandoverStateTest {
     }
 
     private static List<PushedTopic> topics(Stage stage, boolean paused) {
-        return List.of(new PushedTopic("t", Uuid.ONE_UUID, new Push("m", 1, INDEX, stage, paused, null, List.of())));
+        return List.of(new PushedTopic(
+                "t",
+                Uuid.ONE_UUID,
+                new Push("m", 1, INDEX, stage, paused, Push.unstarted("m").target(), List.of())));
     }
 
     private static List<PushStatus> statuses(long pushed, long compared, long finalAtIndex) {
