@@ -27,6 +27,7 @@ public enum CopyState {
     ENDING(Rank.NOT_COPYING),
     MIRRORING(Rank.COPYING),
     PUSHING(Rank.COPYING),
+    HANDED_OVER(Rank.STOPPED),
     STOPPED(Rank.STOPPED);
 
     private static final Map<String, CopyState> BY_NAME =

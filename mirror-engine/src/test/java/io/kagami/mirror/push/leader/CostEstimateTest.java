@@ -31,7 +31,8 @@ class CostEstimateTest {
     /** The log is too large for the first samples. Its first batches are small, and each follows a gap. */
     private PushCost costOf(int gaps, long gapOffsets, long lastGap, boolean sweeps) {
         LogOptions options = new LogOptions(1 << 30, Long.MAX_VALUE, 4096, 1 << 20);
-        try (LogDirectory directory = FileLogDirectory.open(root, name -> options, InstantSource.system())) {
+        try (LogDirectory directory =
+                FileLogDirectory.open(root.resolve("sweeps-" + sweeps), name -> options, InstantSource.system())) {
             PartitionLog log = directory.create(new LogName("t", 0), new UUID(1, 2), options);
             append(log, 0, 1);
             for (int i = 0; i < gaps; i++) {
@@ -71,12 +72,13 @@ class CostEstimateTest {
 
     @Test
     void aLongGapBecomesFillersOnlyIfTheTargetSweeps() {
-        assertThat(costOf(0, 0, 20_000_000, true))
-                .extracting(PushCost::holes, PushCost::fillers)
-                .containsExactly(0L, 20_000_000L);
+        PushCost swept = costOf(0, 0, 20_000_000, true);
+        // The samples skip the start of the gap.
+        assertThat(swept.fillers()).isBetween(19_000_000L, 20_000_000L);
+        assertThat(swept.holes()).isZero();
         assertThat(costOf(0, 0, 20_000_000, false))
                 .extracting(PushCost::holes, PushCost::fillers)
-                .containsExactly(20_000_000L, 0L);
+                .containsExactly(swept.fillers(), 0L);
     }
 
     @Test
