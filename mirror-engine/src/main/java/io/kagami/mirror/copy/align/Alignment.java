@@ -205,7 +205,7 @@ public final class Alignment {
             mirror.executor().after(LOCAL_WAIT_MS, () -> attempt(run, attempt));
         } else if (part.fetch().phase() == Phase.ULE_RECOVERY) {
             findDivergence(run, Long.MAX_VALUE, attempt, (at, common) -> recover(run, at, common));
-        } else if (planner.permitted(part, Permit.RECOPY) && local.get().endOffset() > 0) {
+        } else if (planner.permitted(part, Permit.RECOPY) && needsReset(part, local.get())) {
             recopy(run, attempt);
         } else if (awaitsStartOffset(part, local.get())) {
             // The comparison that follows finds a retention gap if the source has passed the start offset by now.
@@ -223,6 +223,13 @@ public final class Alignment {
         }
     }
 
+    /** A recopy also copies what the start position has left out or a buffer has dropped, so even an empty log may have to move. */
+    private boolean needsReset(PartitionAlignment part, Position at) {
+        return !at.isEmpty()
+                || (at.endOffset() > 0
+                        && (mirror.isBuffer() || !mirror.leftOut(part.id()).isEmpty()));
+    }
+
     /** Whether the log is still as it was created, in a topic that does not start at the earliest offset. */
     private boolean awaitsStartOffset(PartitionAlignment part, Position at) {
         return at.endOffset() == 0
@@ -232,7 +239,7 @@ public final class Alignment {
                 && !mirror.leftOut(part.id()).isEmpty();
     }
 
-    /** Empties the log for {@code --recopy}, then aligns it as usual. An empty log moves too, if it lacks records that the source has. */
+    /** Empties the log for {@code --recopy}, then aligns it as usual. */
     private void recopy(Run run, int attempt) {
         PartitionAlignment part = run.part();
         mirror.whenDone(source.offsets().logStart(part.id().topic(), part.id().partition()), run.ifCurrent(response -> {
