@@ -79,6 +79,57 @@ class BufferTest {
     }
 
     @Test
+    void aTombstoneThatMayHaveExpiredIsReportedAlthoughTheLogIsEmpty() {
+        simulate(world -> {
+            world.source.configs.put(TOPIC, Map.of("cleanup.policy", "compact", "delete.retention.ms", "60000"));
+            fill(world);
+            world.relay();
+            world.mirror.run(10_000);
+            assertThat(world.mirror.log(TOPIC, 0).start()).isEqualTo(world.log(0).end);
+            world.mirror.await("the shutdown", world.simulated.nodes().get(0).stop()::isDone);
+            world.mirror.run(120_000);
+            world.write();
+            world.simulated.nodes().get(0).start();
+
+            world.awaitRelayed();
+
+            assertThat(world.from.describe().topics().get(0).partitions().get(0).notes())
+                    .contains(StatusCode.COMPACTION_GAP.of());
+        });
+    }
+
+    @Test
+    void aDeletedTargetTopicFailsAgainAfterARecover() {
+        simulate(world -> {
+            world.relay();
+            world.next.delete(TOPIC);
+            world.write();
+            world.poll(() -> hasFailed(world));
+
+            world.to.recover(TOPIC);
+            world.mirror.run(3 * PushProgress.FENCE_MS);
+
+            assertThat(hasFailed(world)).isTrue();
+        });
+    }
+
+    @Test
+    void aLongerTargetLogFailsThePush() {
+        simulate(world -> {
+            world.relay();
+            world.next.log(TOPIC, 0).appendLarge(10);
+
+            world.mirror.run(3 * PushProgress.FENCE_MS);
+
+            assertThat(hasFailed(world)).isTrue();
+        });
+    }
+
+    private static boolean hasFailed(RelayWorld world) {
+        return world.pushed().get(0).state().equals(PushState.FAILED.name());
+    }
+
+    @Test
     void aCleanRestartContinuesWithoutWaitingForEarlierWrites() {
         simulate(world -> {
             world.relay();

@@ -101,10 +101,15 @@ final class BufferGate {
                 .isPresent();
     }
 
-    /** Nothing of a log that begins with an open transaction can be pushed before its marker is fetched. */
+    /**
+     * Nothing of a log that begins with an open transaction can be pushed before its marker is fetched. A crash can leave the segment of dropped
+     * records, which only the next drop deletes.
+     */
     private boolean mustContinue(PartitionFetch part, Position log) {
         long open = mirror.local().openTransaction(part.id());
-        return (open >= 0 && open <= log.startOffset()) || mirror.buffer().isNeeded(part.id(), log.endOffset());
+        return (open >= 0 && open <= log.startOffset())
+                || (log.isEmpty() && log.sizeInBytes() > 0)
+                || mirror.buffer().isNeeded(part.id(), log.endOffset());
     }
 
     /**

@@ -112,7 +112,7 @@ final class CompactionWatch {
         part.compaction().gapChecked = true;
         boolean written = part.compaction().gapWritten;
         part.compaction().gapWritten = false; // applies to one response only
-        if (at.startOffset() == at.endOffset()) {
+        if (at.isEmpty() && !isRelayedAlready(part, at)) {
             part.compaction().completeAt = now;
             part.compaction().suspect = false; // an empty log has no stale keys
             part.compaction().firstCopy = true;
@@ -129,6 +129,11 @@ final class CompactionWatch {
         }
         declare(part, at, since, now);
         return true;
+    }
+
+    /** The keys that a buffer has dropped are on the target. */
+    private boolean isRelayedAlready(PartitionFetch part, Position at) {
+        return mirror.isBuffer() && at.startOffset() > Math.max(0, part.sourceStart());
     }
 
     private long retentionMs(PartitionFetch part) {

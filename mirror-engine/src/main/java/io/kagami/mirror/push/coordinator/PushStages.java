@@ -170,8 +170,7 @@ final class PushStages {
 
     /** It also runs after a recover and a reverted handover, when somebody else may have set an override. */
     private CompletableFuture<Void> setConfigs(PushedTopic topic) {
-        return peers.targetOf(topic)
-                .thenCompose(found -> grow(topic, found))
+        return unlessDeleted(topic, existing -> grow(topic, existing)
                 .thenCompose(found -> apply(topic, found, configs -> {
                     DestinationConfigs local = peers.localConfigs(topic.name());
                     Map<String, String> changes = configs.forPush(local);
@@ -184,7 +183,7 @@ final class PushStages {
                         throw new Halt(StatusCode.PUSH_CONFIGS_CONFLICT.of(TargetConfigs.describe(foreign)));
                     }
                     return changes;
-                }));
+                })));
     }
 
     /** The mirror of a relayed topic may have added partitions. */
@@ -195,18 +194,22 @@ final class PushStages {
                 : peers.topics().grow(found, partitions).thenApply(grown -> found);
     }
 
-    /** A topic that no broker has any more leaves nothing to restore. One broker alone may have outdated metadata. */
     private CompletableFuture<Void> restoreConfigs(PushedTopic topic) {
-        Push.Target before = topic.push().target();
+        return unlessDeleted(
+                topic,
+                found -> apply(
+                        topic,
+                        found,
+                        configs -> configs.afterPush(topic.push().configBaseline(), peers.localConfigs(topic.name()))));
+    }
+
+    /** A topic that no broker has any more has no configs to change, and its partitions' leaders fail the push. One broker alone may have outdated metadata. */
+    private CompletableFuture<Void> unlessDeleted(
+            PushedTopic topic, Function<TargetTopics.Topic, CompletableFuture<Void>> change) {
         return peers.topics().describe(topic.name()).thenCompose(found -> peers.topics()
-                .isDeleted(found, before.topicId())
-                .thenCompose(deleted -> deleted
-                        ? completedFuture(null)
-                        : apply(
-                                topic,
-                                PushPeers.requireTarget(topic, found),
-                                configs -> configs.afterPush(
-                                        topic.push().configBaseline(), peers.localConfigs(topic.name())))));
+                .isDeleted(found, topic.push().target().topicId())
+                .thenCompose(deleted ->
+                        deleted ? completedFuture(null) : change.apply(PushPeers.requireTarget(topic, found))));
     }
 
     /** If the handover is reverted meanwhile, the push's configs are set only after these. */
