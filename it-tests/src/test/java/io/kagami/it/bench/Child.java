@@ -42,6 +42,10 @@ final class Child implements AutoCloseable {
         return process.pid();
     }
 
+    boolean isAlive() {
+        return process.isAlive();
+    }
+
     /** @throws IllegalStateException with the end of its log when it has ended */
     void requireAlive() {
         if (!process.isAlive()) {

@@ -60,7 +60,7 @@ record MovePauseRow(String name, double factor) implements Row {
         MoveProcess.Use copy = move.run(name + "-copy-" + run, CAUGHT_UP);
         MoveProcess.Use finish = move.run(name + "-" + run, 0, "--finish");
         move.requireAndClear(records);
-        return Map.of(PAUSE, finish.seconds(), "peak RSS MiB", Math.max(copy.peakMiB(), finish.peakMiB()));
+        return Map.of(PAUSE, finish.whole().seconds(), "peak RSS MiB", Math.max(copy.peakMiB(), finish.peakMiB()));
     }
 
     private double drainPushAndHandOver(MoveProcess move, int run, Lab lab) throws Exception {

@@ -2,6 +2,8 @@ package io.kagami.it.bench;
 
 import io.kagami.cli.demo.ForkedKafka;
 import io.kagami.it.support.Checkout;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,8 +12,19 @@ import java.util.List;
 record MoveProcess(Lab lab, ForkedKafka target, String topic, int partitions) {
     private static final Duration PATIENCE = Duration.ofMinutes(10);
 
-    /** The resources of one run of the command, from the start of its process to its end. */
-    record Use(double seconds, double cpuSeconds, double peakMiB) {}
+    record Cost(double seconds, double cpuSeconds) {
+        Cost minus(Cost earlier) {
+            return new Cost(seconds - earlier.seconds, cpuSeconds - earlier.cpuSeconds);
+        }
+    }
+
+    /**
+     * One run of the command.
+     *
+     * @param whole from the start of its process to its end
+     * @param copy from the first record in its buffer to its end
+     */
+    record Use(Cost whole, Cost copy, double peakMiB) {}
 
     /** Removes what an earlier move has left. */
     static MoveProcess fresh(Lab lab, String topic, int partitions) throws Exception {
@@ -49,8 +62,19 @@ record MoveProcess(Lab lab, ForkedKafka target, String topic, int partitions) {
                 command,
                 KagamiServer.profiling(lab.options(), label),
                 lab.dir("move").resolve("output.log"))) {
+            Path first = lab.dir("move").resolve("state/buffer/" + topic + "-0/00000000000000000000.log");
+            Path state = lab.dir("move").resolve("state/move.json");
+            Wait.until(
+                    "the move has fetched a record",
+                    PATIENCE,
+                    Duration.ofMillis(5),
+                    () -> first.toFile().length() > 0 || Files.exists(state) || !child.isAlive());
+            Cost start = child.isAlive()
+                    ? new Cost(Wait.secondsSince(began), ProcessUse.cpuSeconds(child.pid()))
+                    : new Cost(0, 0);
             double peakMiB = child.awaitExit(exitCode, PATIENCE);
-            return new Use(Wait.secondsSince(began), ProcessUse.endedChildrenCpuSeconds() - cpuBefore, peakMiB);
+            Cost whole = new Cost(Wait.secondsSince(began), ProcessUse.endedChildrenCpuSeconds() - cpuBefore);
+            return new Use(whole, whole.minus(start), peakMiB);
         }
     }
 

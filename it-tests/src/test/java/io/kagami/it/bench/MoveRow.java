@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How fast a filled topic gets from one Kafka to another. A move's figures are those of the whole command, with its start, its comparison and its
- * handover. MirrorMaker's are those of its warm worker, from the first record on.
+ * How fast a filled topic gets from one Kafka to another. Both clocks start with the first copied record. A move's runs until the
+ * command has compared, handed over and ended, in a new JVM; MirrorMaker's until its warm worker has written the last record.
  */
 record MoveRow(String codec) implements Row {
     static final MoveRow NONE = new MoveRow("none");
@@ -61,11 +61,13 @@ record MoveRow(String codec) implements Row {
         move.requireAndClear(records);
         double bytes = (double) records * lab.options().recordBytes();
         Map<String, Double> figures = new LinkedHashMap<>();
-        figures.put("MB/s", bytes / 1e6 / use.seconds());
-        figures.put("records/s", records / use.seconds());
-        figures.put("CPU s/GiB", use.cpuSeconds() / (bytes / (1 << 30)));
+        figures.put("MB/s", bytes / 1e6 / use.copy().seconds());
+        figures.put("records/s", records / use.copy().seconds());
+        figures.put("CPU s/GiB", use.copy().cpuSeconds() / (bytes / (1 << 30)));
         figures.put("peak RSS MiB", use.peakMiB());
-        figures.put("measured s", use.seconds());
+        figures.put("measured s", use.copy().seconds());
+        figures.put("first byte s", use.whole().minus(use.copy()).seconds());
+        figures.put("CPU s/GiB with the start", use.whole().cpuSeconds() / (bytes / (1 << 30)));
         return figures;
     }
 }
