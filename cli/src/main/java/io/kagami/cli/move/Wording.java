@@ -110,6 +110,7 @@ final class Wording {
                     PUSH_SWEEP_STALLED,
                     PUSH_OTHER_TOPIC,
                     COMPACTION_GAP,
+                    PUSH_COMPACTION_GAP,
                     TOPIC_RECREATED,
                     SOURCE_OFFSET_DECREASED,
                     PARTITIONS_REMOVED,
@@ -173,7 +174,7 @@ final class Wording {
                     NO_ALIGNMENT_POSITION,
                     EPOCH_DECREASED ->
                 "the source has lost or replaced records that were already copied, as after an unclean leader election";
-            case COMPACTION_GAP ->
+            case COMPACTION_GAP, PUSH_COMPACTION_GAP ->
                 "the copy has paused for longer than delete.retention.ms, so the target may keep keys that the source has deleted";
             case RETENTION_GAP, PUSH_SKIPPED ->
                 "the source has deleted records before they were copied, so neither cluster has them";
@@ -182,6 +183,8 @@ final class Wording {
                         + " on the target. Stop those consumers. --force replaces their offsets with those of the source";
             case HANDOVER_COMMIT_FAILED ->
                 "the target refuses the offsets of group " + value.apply("group") + ": " + plain(value.apply("reason"));
+            case HANDOVER_OFFSETS_UNCHECKED ->
+                "the source's offsets replace those of the groups " + value.apply("groups") + " on the target";
             case NOT_HANDED_OVER -> "the target was not ready within " + value.apply("seconds") + " s";
             case NOT_DRAINED -> "the source was not confirmed to be idle: " + plain(value.apply("reason"));
             case HANDOVER_CANCELLED ->

@@ -352,6 +352,11 @@ public enum Remedy {
     DELETE_TRIAL_COMMITS(
             "Stop those consumers on the target",
             new Destructive("Then repeat the handover with --force", "replaces their offsets there with the source's")),
+    RELAY_ANEW(
+            "Check that the source still has all records that you need",
+            new Destructive(
+                    "Then end the push, recopy the topic, and push it again with --recreate",
+                    "deletes the target's copy")),
     HAND_OVER_AGAIN("Fix the cause, then repeat the handover, if necessary with a longer --timeout"),
     TAKE_BACK(
             "Run `kagami mirrors failover NAME --topics TOPICS --force`, which restores them here, and then push the topic again",

@@ -1366,6 +1366,10 @@ public enum StatusCode {
             SKIPS,
             "the groups {groups} have committed offsets on the target during the relay",
             Remedy.DELETE_TRIAL_COMMITS),
+    PUSH_COMPACTION_GAP(
+            DIFFERS,
+            "the target may contain deleted keys, because the topic was not mirrored for longer than delete.retention.ms",
+            Remedy.RELAY_ANEW),
     HANDOVER_OFFSETS_UNCHECKED(
             DIFFERS,
             "the push has no record of the target's offsets of the groups {groups}, so this cluster's replace them even if somebody has changed them;"

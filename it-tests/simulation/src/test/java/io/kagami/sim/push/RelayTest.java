@@ -73,6 +73,24 @@ class RelayTest {
     }
 
     @Test
+    void aCompactionGapBlocksTheHandoverUnlessItIsForced() {
+        simulate(3, world -> {
+            world.source.configs.put(TOPIC, Map.of("cleanup.policy", "compact", "delete.retention.ms", "60000"));
+            world.relay();
+            ok(world.from.pause(TOPIC));
+            world.mirror.run(120_000);
+            world.write();
+            ok(world.from.resume(TOPIC));
+            world.awaitRelayed();
+            ok(world.from.drain(TOPIC, COMMAND_MS));
+
+            assertThat(refusal(world.to.handOver(TOPIC, COMMAND_MS))).containsExactly(StatusCode.PUSH_COMPACTION_GAP);
+
+            ok(world.to.handOver(TOPIC, COMMAND_MS, Permit.FORCE));
+        });
+    }
+
+    @Test
     void anUncleanElectionOnTheSourceFailsThePush() {
         simulate(1, world -> {
             world.relay();

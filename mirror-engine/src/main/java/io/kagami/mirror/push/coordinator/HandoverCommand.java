@@ -30,6 +30,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Runs one handover: checks its topics, lets {@link HandoverRun} decide for all of them together, and reports. Used on the mirror's loop only. */
 final class HandoverCommand implements Runnable {
@@ -146,6 +147,7 @@ final class HandoverCommand implements Runnable {
                 .thenCompose(checked -> refuseUnlessForced(groups::missingAcls))
                 .thenCompose(checked -> refuseUnlessForced(groups::otherTypes))
                 .thenCompose(checked -> refuseUnlessForced(groups::trialCommits))
+                .thenCompose(checked -> refuseUnlessForced(this::compactionGap))
                 .thenCompose(checked -> refusals.isEmpty()
                         ? new TargetAccess(
                                         peers,
@@ -170,6 +172,19 @@ final class HandoverCommand implements Runnable {
                     }
                     found.ifPresent(operation::warn);
                 });
+    }
+
+    private CompletableFuture<Optional<Notice>> compactionGap() {
+        return peers.statuses(
+                        open.stream()
+                                .filter(topic -> peers.wasRelayed(topic.name()))
+                                .toList(),
+                        false)
+                .thenApply(statuses -> statuses.stream()
+                        .flatMap(status ->
+                                Stream.ofNullable(status.description().notes()).flatMap(List::stream))
+                        .filter(note -> note.is(StatusCode.PUSH_COMPACTION_GAP))
+                        .findAny());
     }
 
     private CompletableFuture<Void> checkConfigs(PushedTopic topic) {

@@ -3,6 +3,7 @@ package io.kagami.mirror.push.leader;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Completeness;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.loop.Flow;
@@ -11,6 +12,7 @@ import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.meters.LagMeters;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.status.PushStatus;
@@ -455,6 +457,9 @@ final class PartitionPush {
             notes.add(retrying);
         }
         deletions.warning().ifPresent(notes::add);
+        if (mayHaveMissedTombstones()) {
+            notes.add(StatusCode.PUSH_COMPACTION_GAP.of());
+        }
         if (push.stage().isSweep()) {
             notes.add(StatusCode.PUSH_SWEEPING.of().with("broker", sweep == null ? null : sweep.awaitedBroker()));
         } else if (push.hasFillers()) {
@@ -471,6 +476,20 @@ final class PartitionPush {
                         && push.hasFillers()
                         && log.filter(found -> sweep.isReady(found, confirmed, compared))
                                 .isPresent());
+    }
+
+    /** The mirror that has filled the log stores that with the partition. Its own source has no stale keys. */
+    private boolean mayHaveMissedTombstones() {
+        SyncedOffsets.Key key = SyncedOffsets.Key.ofCompleteness(id.topicId(), id.partition());
+        return context.mirror()
+                .cluster()
+                .topic(id.topic())
+                .map(topic -> topic.role().mirror())
+                .filter(source -> !source.equals(context.mirror().name()))
+                .filter(source -> Completeness.of(
+                                context.mirror().synced().last(source, key).orElse(0))
+                        .suspect())
+                .isPresent();
     }
 
     LagMeters.Lag sampleLag() {
