@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -112,8 +113,10 @@ class OldTopicsIT {
         assertThat(Eventually.ends(target.bootstrap(), TOPICS)).isEqualTo(ends);
         VisibleRecord.assertSame(
                 VisibleRecord.read(target.bootstrap(), TOPICS), VisibleRecord.read(source.bootstrap(), TOPICS));
-        assertThat(TopicConfigs.read(target.bootstrap(), TOPICS))
-                .isEqualTo(TopicConfigs.read(source.bootstrap(), TOPICS));
+        // A relay carries the source's default retention over.
+        Map<String, String> configs = new TreeMap<>(Map.of("retention.ms", "604800000"));
+        configs.putAll(TopicConfigs.read(source.bootstrap(), TOPICS).get(TOPIC));
+        assertThat(TopicConfigs.read(target.bootstrap(), TOPICS)).isEqualTo(Map.of(TOPIC, configs));
     }
 
     @Test
