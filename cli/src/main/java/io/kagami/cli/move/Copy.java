@@ -152,7 +152,7 @@ final class Copy {
                 failures.stream().filter(failure -> scope.test(failure.topic())).toList();
         if (!active.stream().allMatch(progress::hasCaughtUp)) {
             List<Finding> delays = delays(topics, active);
-            move.screen().copying(open.size(), reading, delays);
+            move.screen().copying(open.size(), reading, delays.stream().limit(3).toList());
             return isOverdue(Math.max(progress.advancedAtMs(), caughtUpAtMs))
                     ? Optional.of(failed(stall(fatal, delays)))
                     : Optional.empty();
@@ -193,8 +193,16 @@ final class Copy {
                         && !topics.get(name).failures().isEmpty()
                         && !retriedAtMs.containsKey(name))
                 .toList();
-        move.relay().retry(failed);
+        move.relay()
+                .retry(failed.stream()
+                        .filter(name -> topics.get(name).failures().stream().noneMatch(Copy::isFinal))
+                        .toList());
         failed.forEach(name -> retriedAtMs.put(name, Pauses.nowMs()));
+    }
+
+    /** A retry would only repeat the wait that has confirmed these. */
+    private static boolean isFinal(Notice failure) {
+        return failure.is(StatusCode.PUSH_TARGET_REPLACED) || failure.is(StatusCode.PUSH_DIFFERS);
     }
 
     private List<Finding> failures(Map<String, Relay.Topic> topics) {
@@ -228,7 +236,6 @@ final class Copy {
                                 .noneMatch(note::is))
                         .limit(1)
                         .map(note -> Wording.of(name, note)))
-                .limit(3)
                 .toList();
     }
 

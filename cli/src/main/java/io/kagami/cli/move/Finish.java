@@ -88,7 +88,11 @@ final class Finish {
         List<Finding> failures = Finding.failures(response, topics);
         if (failures.isEmpty()) {
             own.addAll(topics);
-            move.warn(Finding.warnings(response));
+            move.warn(Finding.warnings(response).stream()
+                    .map(warning -> warning.fix() == Fix.FORCE
+                            ? new Finding(warning.code(), warning.topic(), warning.text(), Fix.NONE)
+                            : warning)
+                    .toList());
             return new Attempt(true, false, List.of());
         }
         drained = null;
@@ -125,19 +129,25 @@ final class Finish {
                 throw new Refused("The end offsets of " + topic + " are not confirmed yet.");
             }
             long late = excess(receipts.get(topic), ends);
-            if (late > 0) {
+            String lack =
+                    "the source has received records since the topic was handed to the target, which lacks them (offsets: "
+                            + late + ")";
+            if (late > 0 && acceptsDifferences()) {
+                move.warn(List.of(Code.SOURCE_CHANGED.of(topic, lack)));
+            } else if (late > 0) {
                 failures.add(Code.SOURCE_CHANGED.of(
                         topic,
-                        "the source has received records since the topic was handed to the target, which lacks them (offsets: "
-                                + late
-                                + "). Stop the producers on the source. Then send those records again, or copy the topic anew",
+                        lack
+                                + ". Stop the producers on the source. Then send those records to the target and repeat the command with --finish --force, or copy the topic anew",
                         Fix.START_OVER));
             }
         }
         if (!handedOver.isEmpty()) {
             failures.addAll(compareGroups(handedOver));
         }
-        if (failures.isEmpty() && !handedOver.isEmpty()) {
+        if (!handedOver.isEmpty()
+                && failures.stream()
+                        .allMatch(failure -> failure.topic() != null && earlier.contains(failure.topic()))) {
             move.createAcls(handedOver);
             move.setStage(handedOver, Stage.FINISHED);
         }
@@ -157,6 +167,10 @@ final class Finish {
     }
 
     /** Only a later command with {@code --force} accepts a difference, so that the operator has seen it. */
+    private boolean acceptsDifferences() {
+        return force && own.isEmpty();
+    }
+
     private List<Finding> compareGroups(List<String> topics) {
         Map<String, Map<TopicPartition, Long>> expected = offsets(source.watch().groups(), topics);
         if (expected.isEmpty()) {
@@ -173,7 +187,7 @@ final class Finish {
         }
         String groups = "the groups " + Printable.list(different, Printable::of, 10)
                 + " have other offsets on the source than on the target";
-        if (force && own.isEmpty()) {
+        if (acceptsDifferences()) {
             move.warn(List.of(Code.OFFSETS_DIFFER.of(null, groups + ", so they may repeat or skip records")));
             return List.of();
         }

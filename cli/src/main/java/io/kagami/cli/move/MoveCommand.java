@@ -120,12 +120,14 @@ public final class MoveCommand implements Callable<Integer> {
         require(!startOver || !topics.topics().isEmpty(), "--start-over requires --topics");
         Selection selection = new Selection(topics.topics(), topics.exclude());
         selection.filter(spec);
+        boolean continues = abandon || startOver || (finish && topics.topics().isEmpty());
+        require(
+                !continues || dir == null || MoveDirectory.read(dir).exists(),
+                dir
+                        + " has no move; specify the directory that it was started with, or begin one with --from, --to and --topics");
         MoveScreen view = new MoveScreen(screen, json, dir);
         try (MoveDirectory directory = dryRun ? MoveDirectory.scratch() : MoveDirectory.lock(dir)) {
             MoveState state = dir == null ? new MoveState() : MoveDirectory.read(dir);
-            require(
-                    state.exists() || !(abandon || startOver),
-                    dir + " has no move; specify the directory that it was started with");
             if (!state.exists()) {
                 topics.requireTopics();
             }

@@ -273,7 +273,7 @@ final class MoveScreen {
                 print(List.of(
                         "", screen.bold("The target has caught up with " + named + ". The move has not finished.")));
                 print(users(outcome.users()));
-                print(List.of("", "Next, and stop the applications: " + command("--finish")));
+                print(List.of("", "Next, stop the applications and run: " + command("--finish")));
             }
             case FINISHED -> receipt(outcome);
             case ABANDONED ->

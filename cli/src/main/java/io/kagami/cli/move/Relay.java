@@ -37,13 +37,15 @@ final class Relay implements AutoCloseable {
      * One topic of the node.
      *
      * @param pushState null unless it is pushed
+     * @param problems why the target cannot be prepared or swept
      */
     record Topic(
             boolean paused,
             List<MirrorPartitionDescription> fetched,
             String pushState,
-            List<MirrorPartitionDescription> pushed) {
-        static final Topic ABSENT = new Topic(false, List.of(), null, List.of());
+            List<MirrorPartitionDescription> pushed,
+            List<Notice> problems) {
+        static final Topic ABSENT = new Topic(false, List.of(), null, List.of(), List.of());
 
         boolean exists() {
             return !fetched.isEmpty();
@@ -71,11 +73,11 @@ final class Relay implements AutoCloseable {
 
         /** Retried failures, and notes. */
         List<Notice> delays() {
-            return Stream.concat(pushed.stream(), fetched.stream())
+            Stream<Notice> ofPartitions = Stream.concat(pushed.stream(), fetched.stream())
                     .flatMap(partition -> Stream.concat(
                             Stream.ofNullable(partition.retryAttempt() > 0 ? partition.error() : null),
-                            partition.notes() == null ? Stream.of() : partition.notes().stream()))
-                    .toList();
+                            partition.notes() == null ? Stream.of() : partition.notes().stream()));
+            return Stream.concat(problems.stream(), ofPartitions).toList();
         }
     }
 
@@ -143,9 +145,17 @@ final class Relay implements AutoCloseable {
                             "PAUSED".equals(topic.desiredState()),
                             topic.partitions(),
                             push == null ? null : push.desiredState(),
-                            push == null ? List.of() : push.partitions()));
+                            push == null ? List.of() : push.partitions(),
+                            problemsOf(mirrors.get(TARGET), topic.topic())));
         }
         return topics;
+    }
+
+    private static List<Notice> problemsOf(MirrorDescription target, String topic) {
+        return target.health().notes().stream()
+                .filter(note -> topic.equals(note.values().get(Notice.SUBJECTS)))
+                .map(note -> note.with(Notice.SUBJECTS, null))
+                .toList();
     }
 
     MirrorResponse start(Collection<String> topics) {

@@ -20,7 +20,11 @@ class ProgressTest {
 
     private Progress.Reading update(long nowMs, long start, long confirmed, long end, Notice... notes) {
         Relay.Topic topic = new Relay.Topic(
-                false, List.of(row("MIRRORING", start, end)), "PUSHING", List.of(row("PUSHING", 0, confirmed, notes)));
+                false,
+                List.of(row("MIRRORING", start, end)),
+                "PUSHING",
+                List.of(row("PUSHING", 0, confirmed, notes)),
+                List.of());
         return progress.update(Map.of("t", topic), Map.of(new TopicPartition("t", 0), end), name -> 10, nowMs);
     }
 

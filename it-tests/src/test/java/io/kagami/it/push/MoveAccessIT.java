@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.common.acl.AclBinding;
 import org.junit.jupiter.api.Test;
 
@@ -65,7 +66,7 @@ class MoveAccessIT {
 
             allow(
                     target,
-                    Stream.of("READ", "WRITE", "CREATE", "ALTER", "DELETE", "ALTER_CONFIGS")
+                    Stream.of("READ", "WRITE", "CREATE", "DELETE", "ALTER_CONFIGS")
                             .map(operation -> "ALLOW mover " + operation + " TOPIC shop-*")
                             .toArray(String[]::new));
             MoveRun.Report copied = move.run(command).caughtUp();
@@ -76,6 +77,12 @@ class MoveAccessIT {
             assertThat(acls(target))
                     .containsExactlyInAnyOrderElementsOf(
                             early.stream().map(TestAcls::parse).toList());
+
+            Fill.get(source.admin()
+                    .createPartitions(Map.of("shop-b", NewPartitions.increaseTo(2)))
+                    .all());
+            assertThat(move.run("--timeout", "15s").values("errors", "code")).contains("PUSH_PENDING");
+            allow(target, "ALLOW mover ALTER TOPIC shop-*");
 
             move.run("--finish", "--topics", "shop-a").finished();
             assertThat(acls(target))

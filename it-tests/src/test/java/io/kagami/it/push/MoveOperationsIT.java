@@ -10,12 +10,15 @@ import io.kagami.it.support.GroupMember;
 import io.kagami.it.support.SourceKafka;
 import io.kagami.it.support.Sources;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -179,6 +182,31 @@ class MoveOperationsIT {
     }
 
     @Test
+    void aDeletedTargetTopicAndAPauseBeyondTheTombstonesNeedANewCopy() {
+        fill(from, "anew-deleted");
+        Fill.create(from, "anew-compacted", 1, Map.of("cleanup.policy", "compact", "delete.retention.ms", "15000"));
+        writeKey("anew-compacted", Fill.bytes("value"));
+        MoveRun move = MoveRun.fresh("anew");
+        move.begin(from, to, "anew-.*").caughtUp();
+        Instant expiry = Instant.now().plusSeconds(16);
+        delete(to, "anew-deleted");
+        writeKey("anew-compacted", null);
+        Eventually.within(PATIENCE).until(() -> Instant.now().isAfter(expiry));
+
+        assertThat(move.run("--finish").failed()).containsExactlyInAnyOrder("COMPACTION_GAP", "PUSH_TARGET_REPLACED");
+
+        move.run("--start-over", "--topics", "anew-compacted,anew-deleted", "--yes", "--finish")
+                .finished();
+        assertMoved(from, to, "anew-compacted", "anew-deleted");
+    }
+
+    private static void writeKey(String topic, byte[] value) {
+        try (KafkaProducer<byte[], byte[]> producer = Fill.producer(from, Map.of())) {
+            Fill.get(producer.send(new ProducerRecord<>(topic, Fill.bytes("key"), value)));
+        }
+    }
+
+    @Test
     void aTrialCommitNeedsForceAndALateWriteIsReported() {
         fill(from, "late");
         MoveRun.commit(from, "late", "late", 2);
@@ -192,6 +220,7 @@ class MoveOperationsIT {
 
         Fill.one(from, "late");
         assertThat(move.run("--finish").failed()).containsExactly("SOURCE_CHANGED");
+        move.run("--finish", "--force").finished();
         move.run("--start-over", "--topics", "late", "--yes", "--finish").finished();
         assertMoved(from, to, "late");
         assertThat(MoveRun.committed(to, "late")).isEqualTo(MoveRun.committed(from, "late"));
