@@ -34,8 +34,12 @@ class AdviceTest {
     private static final Set<Remedy> OUT_OF_REACH = Set.of(Remedy.USE_FROZEN, Remedy.TAKE_OVER, Remedy.QUARANTINE);
 
     /** They print no command, and leave it to the operator which copy to give up. */
-    private static final Set<Remedy> WITHOUT_COMMAND =
-            Set.of(Remedy.CHOOSE_WRITER, Remedy.NAME_TO_RECOVER, Remedy.DELETE_OLDER, Remedy.EXCLUDE_OTHER_TOPIC);
+    private static final Set<Remedy> WITHOUT_COMMAND = Set.of(
+            Remedy.CHOOSE_WRITER,
+            Remedy.NAME_TO_RECOVER,
+            Remedy.DELETE_OLDER,
+            Remedy.EXCLUDE_OTHER_TOPIC,
+            Remedy.RELAY_ANEW);
 
     private static Notice notice(StatusCode code) {
         return new Notice(code.name(), Map.of());
