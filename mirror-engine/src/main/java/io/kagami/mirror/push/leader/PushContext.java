@@ -25,8 +25,6 @@ final class PushContext {
     /** A broker handles one request of a connection at a time, and its socket buffer limits each connection on a long link. */
     private static final int CONNECTIONS_PER_BROKER = 8;
 
-    private static final int CONNECTIONS_FOR_SMALL_WRITES = 2;
-
     private record Slot(int broker, int number) {}
 
     private final LeaderContext mirror;
@@ -139,10 +137,9 @@ final class PushContext {
         closing = true;
     }
 
-    /** Hands out a broker's connections in turn. Small writes use only the first two, where more of them share a request. */
-    PushConnection connection(int broker, boolean small) {
-        int turn = lastSlots.merge(broker, 1, (last, one) -> (last + one) % CONNECTIONS_PER_BROKER);
-        int number = small ? turn % CONNECTIONS_FOR_SMALL_WRITES : turn;
+    /** Hands out a broker's connections in turn. */
+    PushConnection connection(int broker) {
+        int number = lastSlots.merge(broker, 1, (last, one) -> (last + one) % CONNECTIONS_PER_BROKER);
         return connections.compute(
                 new Slot(broker, number),
                 (slot, open) -> open == null || open.isClosed() ? new PushConnection(this, broker) : open);

@@ -60,7 +60,6 @@ final class PushWriter {
     private final Deque<Write> queued = new ArrayDeque<>();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private PushConnection connection;
-    private boolean sharesConnection;
 
     /** Null unless a read is running. */
     private CompletableFuture<Chunk> reading;
@@ -139,10 +138,8 @@ final class PushWriter {
             return;
         }
         if (canSend()) {
-            boolean small = queued.peek().isSmall();
-            if (connection == null || (inFlight == 0 && (connection.isClosed() || small != sharesConnection))) {
-                connection = context.connection(broker, small);
-                sharesConnection = small;
+            if (connection == null || (connection.isClosed() && inFlight == 0)) {
+                connection = context.connection(broker);
             }
             connection.offer(this);
         }

@@ -12,9 +12,6 @@ import java.nio.ByteBuffer;
 record Write(Kind kind, long offset, long count, ByteBuffer batch, int fillers) {
     static final int MARKERS_PER_REQUEST = 1_000;
 
-    private static final int SMALL_BYTES = 2 << 10;
-    private static final int SMALL_OFFSETS = 20;
-
     enum Kind {
         RECORDS,
         /** Empty records below the log start offset, which are deleted afterwards. */
@@ -32,11 +29,6 @@ record Write(Kind kind, long offset, long count, ByteBuffer batch, int fillers) 
 
     static Write markers(Kind kind, long offset, long endOffset) {
         return new Write(kind, offset, endOffset - offset, null, 0);
-    }
-
-    /** Whether a request of its own would cost the target more than the write. */
-    boolean isSmall() {
-        return count <= SMALL_OFFSETS && sizeInBytes() <= SMALL_BYTES;
     }
 
     long requests() {
