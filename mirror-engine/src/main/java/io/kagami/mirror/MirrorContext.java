@@ -169,15 +169,22 @@ public sealed class MirrorContext permits LeaderContext {
         return options().bufferBytes() > 0;
     }
 
+    public boolean isRelayed(String topic) {
+        return cluster().topic(topic).filter(local -> local.role().isRelayed()).isPresent();
+    }
+
+    /** The other mirror that has filled a topic which this one pushes. */
+    public Optional<String> upstreamOf(String topic) {
+        return cluster().topic(topic).map(LocalTopic::mirror).filter(other -> !other.equals(name));
+    }
+
     /** The lowest offset that a group may need outside this cluster, whose log start offset must then not raise it. */
     public long relayedFrom(String topic, int partition) {
         if (isBuffer()) {
             return 0;
         }
-        return cluster()
-                .topic(topic)
-                .filter(local -> local.role().isRelayed())
-                .flatMap(local -> pushes().find(topic))
+        return pushes().find(topic)
+                .filter(found -> isRelayed(topic))
                 .map(found -> found.push().partitions().get(partition).origin().fillOffset())
                 .orElse(Long.MAX_VALUE);
     }

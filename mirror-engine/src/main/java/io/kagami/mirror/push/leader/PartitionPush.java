@@ -482,10 +482,7 @@ final class PartitionPush {
     private boolean mayHaveMissedTombstones() {
         SyncedOffsets.Key key = SyncedOffsets.Key.ofCompleteness(id.topicId(), id.partition());
         return context.mirror()
-                .cluster()
-                .topic(id.topic())
-                .map(topic -> topic.role().mirror())
-                .filter(source -> !source.equals(context.mirror().name()))
+                .upstreamOf(id.topic())
                 .filter(source -> Completeness.of(
                                 context.mirror().synced().last(source, key).orElse(0))
                         .suspect())

@@ -132,13 +132,7 @@ final class PartitionSweep {
 
     /** 0 unless the topic is relayed, and then -1 if it is unknown. */
     private long sourceEnd(LeaderLog log) {
-        return context.mirror()
-                        .cluster()
-                        .topic(id.topic())
-                        .filter(topic -> topic.role().isRelayed())
-                        .isPresent()
-                ? log.source().endOffset()
-                : 0;
+        return context.mirror().isRelayed(id.topic()) ? log.source().endOffset() : 0;
     }
 
     /** Only for a topic with fillers. */

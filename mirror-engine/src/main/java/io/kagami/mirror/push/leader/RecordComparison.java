@@ -34,6 +34,7 @@ final class RecordComparison {
      * @param sparseOffset below it, the target may lack records
      * @param known the push that has written the target's log
      * @param targetEnd where the push is about to continue, or {@link Long#MAX_VALUE} while it writes
+     * @param compactedUpstream whether a source compacts the topic, so that a log which was fetched again after a crash can have new gaps
      */
     record Rules(
             long producerId,
@@ -41,8 +42,19 @@ final class RecordComparison {
             boolean exclusive,
             long sparseOffset,
             PushProgress known,
-            long targetEnd) {
+            long targetEnd,
+            boolean compactedUpstream) {
         static final long NO_PRODUCER = Long.MIN_VALUE;
+
+        Rules(
+                long producerId,
+                long sharedOffset,
+                boolean exclusive,
+                long sparseOffset,
+                PushProgress known,
+                long targetEnd) {
+            this(producerId, sharedOffset, exclusive, sparseOffset, known, targetEnd, false);
+        }
     }
 
     /** This cluster's log. */
@@ -269,11 +281,13 @@ final class RecordComparison {
     private boolean isMisplaced(LogCursor theirs) {
         RecordCursor record = theirs.record();
         long offset = record.offset();
-        // Unconfirmed offsets are not compacted during a push, so only another replica can have had a record there.
+        // Unconfirmed offsets are not compacted during a push, so only another replica or the source can have had a
+        // record there.
         boolean compactedFurther = local.compactedOffset()
                 > Math.max(offset, rules.known().compaction().lastOffset());
         boolean removable = !isUnconfirmedGap(offset)
                 || compactedFurther
+                || rules.compactedUpstream()
                 || (record.isTombstone() && offset < local.removedOffset());
         if (unpushed == null) {
             unpushed = new LogCursor(

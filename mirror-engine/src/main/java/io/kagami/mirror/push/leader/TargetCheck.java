@@ -54,7 +54,9 @@ final class TargetCheck {
                         true,
                         Math.max(compactedThere, compactedHere),
                         progress,
-                        targetEnd));
+                        targetEnd,
+                        context.mirror().compacted(id.topic())
+                                && context.mirror().upstreamOf(id.topic()).isPresent()));
     }
 
     /** Fails unless every append is replicated. */
@@ -97,11 +99,7 @@ final class TargetCheck {
             throw doubt(StatusCode.PUSH_TARGET_TRUNCATED.of(confirmed, log.endOffset()));
         }
         LeaderLog local = context.log(id);
-        if (context.mirror()
-                .cluster()
-                .topic(id.topic())
-                .filter(topic -> topic.role().isRelayed())
-                .isPresent()) {
+        if (context.mirror().isRelayed(id.topic())) {
             requireMirrored(log, local);
         }
         doubtedAtMs = null;

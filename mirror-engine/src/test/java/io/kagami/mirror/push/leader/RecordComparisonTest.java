@@ -109,6 +109,20 @@ class RecordComparisonTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"true, PUSH_UNVERIFIABLE", "false, PUSH_DIFFERS"})
+    void aGapInALogThatWasFetchedAgainIsNoDifferenceIfItsSourceCompacts(
+            boolean compactedUpstream, StatusCode expected) {
+        PushProgress known = new PushProgress(
+                new PushProgress.Origin(0, 0, 0), new PushProgress.Compaction(0, 0, 0), 0, 0, 0, 0, null);
+        Notice difference = new RecordComparison(
+                        new RecordComparison.Rules(PUSH, 0, true, 0, known, 3, compactedUpstream),
+                        new RecordComparison.Local(0, 4, -1, 0, offset -> 0, from -> log("a.cd", from)))
+                .run(log("abc", 0), 0, 3)
+                .difference();
+        assertThat(difference.code()).isEqualTo(expected.name());
+    }
+
+    @ParameterizedTest
     @CsvSource({
         // this cluster, the target, the offset below which tombstones are removed, whether the epochs agree, result
         "a.b, AB, 0, true,",
