@@ -1246,7 +1246,7 @@ public enum StatusCode {
     NOT_PUSHED(DIFFERS, "the topic is not pushed by this mirror", Remedy.DESCRIBE_PUSHES),
     PUSH_STARTING(
             DIFFERS,
-            "operation {operation} is changing the topic's push; wait for it with `kagami mirrors wait NAME {operation}`"),
+            "operation {operation} is changing the topic's push; wait for it with `kagami mirrors wait {mirror} {operation}`"),
     PUSH_UNSUPPORTED(DIFFERS, "a push needs Apache Kafka 2.8 or later, and message format 2: {reason}"),
     PUSH_DENIED(DIFFERS, "the target denies the mirror's principal {operations} on {resource}", Remedy.ALLOW_ON_TARGET),
     PUSH_ACTIVE_WRITERS(

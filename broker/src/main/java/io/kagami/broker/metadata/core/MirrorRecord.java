@@ -14,7 +14,6 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.AclOwners;
 import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;
-import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -315,11 +314,10 @@ public sealed interface MirrorRecord extends ClusterRecord {
             if (refusal.isPresent() && !repeated) {
                 return refusal.get();
             }
-            Optional<String> push = state.operations().startingPushOf(topic.name());
+            Optional<Notice> push = state.operations().startingPushOf(topic.name());
             if (push.isPresent() && state.brokers().supports(Feature.ROLE_RULES)) {
                 return Refusal.of(
-                        MirrorError.INVALID_CLUSTER_MIRROR_STATE,
-                        StatusCode.PUSH_STARTING.of(push.get()).text());
+                        MirrorError.INVALID_CLUSTER_MIRROR_STATE, push.get().text());
             }
             boolean here = mirror.equals(topic.mirror());
             Uuid source = sourceTopicId;

@@ -11,6 +11,7 @@ import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.MirrorOperation.Kind;
 import io.kagami.protocol.status.MirrorOperation.State;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -36,12 +37,13 @@ public record OperationTable(Map<String, List<StoredOperation>> byMirror) {
         return byMirror.getOrDefault(mirror, List.of());
     }
 
-    /** The ID of an operation of any mirror that starts a push of the topic. */
-    Optional<String> startingPushOf(String topic) {
-        return byMirror.values().stream()
-                .flatMap(List::stream)
-                .filter(operation -> operation.startsPushOf(topic))
-                .map(operation -> operation.status().id())
+    /** Names an operation of any mirror that starts a push of the topic. */
+    Optional<Notice> startingPushOf(String topic) {
+        return byMirror.entrySet().stream()
+                .flatMap(mirror -> mirror.getValue().stream()
+                        .filter(operation -> operation.startsPushOf(topic))
+                        .map(operation ->
+                                StatusCode.PUSH_STARTING.of(operation.status().id(), mirror.getKey())))
                 .findFirst();
     }
 

@@ -12,11 +12,15 @@ import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.mirror.Operator;
+import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.source.Target;
 import io.kagami.sim.source.WriteFault;
 import io.kagami.sim.world.Node;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -124,6 +128,26 @@ class RecreateTest {
             assertThat(world.operator.delete().errorCode()).isEqualTo(MirrorError.CLUSTER_MIRROR_NOT_EMPTY.code());
 
             ok(push.join());
+            assertThat(Stream.of("behind", "ahead").map(world::offsetOnTarget)).containsExactly(2L, common);
+        });
+    }
+
+    @Test
+    void anotherMirrorCannotTakeTheTopicWhileTheTargetsTopicIsRecreated() {
+        simulate(world -> {
+            long common = failOver(world);
+            Source next = world.source.newCluster("next-cluster");
+            Target nextTarget = new Target(next);
+            Operator other = new Operator(world.simulated, "next", world.mirror.auditor);
+            ok(other.create(Map.of("bootstrap.servers", next.bootstrapServers())));
+            world.source.links().forEach(link -> link.delay(200, 0));
+            var push = world.operator.async(() -> world.operator.push(TOPIC, Permit.RECREATE));
+            world.mirror.await("the deletion on the target", world.source.topics::isEmpty);
+
+            assertThat(refusal(other.push(TOPIC))).containsExactly(StatusCode.PUSH_STARTING);
+
+            ok(push.join());
+            assertThat(nextTarget.find(TOPIC, 0)).isNull();
             assertThat(Stream.of("behind", "ahead").map(world::offsetOnTarget)).containsExactly(2L, common);
         });
     }

@@ -390,7 +390,7 @@ public final class TopicStarter {
         }
         Optional<Notice> push = mirror.cluster().operations().of(mirror.name()).stream()
                 .filter(operation -> operation.startsPushOf(topic.name()))
-                .map(operation -> StatusCode.PUSH_STARTING.of(operation.status().id()))
+                .map(operation -> StatusCode.PUSH_STARTING.of(operation.status().id(), mirror.name()))
                 .findFirst();
         if (push.isPresent()) {
             return completedFuture(TopicResults.refused(topic.name(), push.get()));

@@ -6,6 +6,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.TopicRole;
@@ -220,9 +221,21 @@ final class PushCommand implements Runnable {
         } else if (mirror.isBuffer() && request.permits().contains(Permit.RECREATE)) {
             throw new Halt(StatusCode.NOT_ON_BUFFER.of("push a topic again from its start"));
         }
+        requireNoEarlierStart(local.name());
         return (request.permits().contains(Permit.UNDO) ? undos.apply(local.name()) : completedFuture(SavedTarget.NONE))
                 .thenCompose(
                         saved -> new PushStart(peers, operation, local, !unnamed.contains(local.name()), saved).run());
+    }
+
+    /** Another mirror's operation may have deleted its target's topic, and must not lose the topic before it has stored its push. */
+    private void requireNoEarlierStart(String topic) {
+        for (String other : mirror.cluster().mirrorNames()) {
+            for (StoredOperation stored : mirror.cluster().operations().of(other)) {
+                if (!other.equals(mirror.name()) && stored.startsPushOf(topic) && !operation.precedes(stored.index())) {
+                    throw new Halt(StatusCode.PUSH_STARTING.of(stored.status().id(), other));
+                }
+            }
+        }
     }
 
     private CompletableFuture<TopicResult> end(String name) {

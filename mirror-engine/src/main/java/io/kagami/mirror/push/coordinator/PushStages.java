@@ -75,7 +75,8 @@ final class PushStages {
             throw new Halt(
                     other.request().kind() == MirrorOperation.Kind.HANDOVER
                             ? StatusCode.HANDOVER_RUNNING.of()
-                            : StatusCode.PUSH_STARTING.of(other.request().id()));
+                            : StatusCode.PUSH_STARTING.of(
+                                    other.request().id(), peers.mirror().name()));
         });
         List<String> claimed = operation.request().isDryRun() ? List.of() : List.copyOf(topics);
         claimed.forEach(topic -> claims.put(topic, operation));
