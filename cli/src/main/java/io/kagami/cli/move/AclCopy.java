@@ -9,6 +9,7 @@ import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclFilter;
 import io.kagami.protocol.acl.AclMessages;
 import io.kagami.protocol.acl.AclResource;
+import io.kagami.protocol.client.admin.Batches;
 import io.kagami.protocol.client.admin.MetadataCalls;
 import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.client.admin.SecurityCalls;
@@ -180,7 +181,7 @@ record AclCopy(Side source, Side target) {
                                 .orElse(true));
         for (boolean denies : List.of(true, false)) {
             List<Acl> acls = due.stream().filter(acl -> acl.denies() == denies).toList();
-            TopicSurvey.slices(acls, ACLS_AT_ONCE).forEach(slice -> new Acls(target.wire()).create(slice));
+            Batches.split(acls, ACLS_AT_ONCE).forEach(slice -> new Acls(target.wire()).create(slice));
             if (!acls.isEmpty() && !Pauses.until(30_000, () -> isEverywhere(acls))) {
                 throw new Refused("Not all brokers of the target have the new ACLs yet. Run the same command again.");
             }

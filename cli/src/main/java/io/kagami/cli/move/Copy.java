@@ -72,7 +72,7 @@ final class Copy {
         this.scope = scope;
         this.source = new SourceReader(move.source());
         this.admission = new Admission(move);
-        this.finish = new Finish(move, source, request.force());
+        this.finish = new Finish(move, source, request);
         this.finishing = request.finish();
     }
 
@@ -218,7 +218,7 @@ final class Copy {
                 if (note.is(StatusCode.COMPACTION_GAP)) {
                     failures.add(Wording.of(name, note));
                 } else if (note.is(StatusCode.RETENTION_GAP)) {
-                    move.warn(List.of(Wording.of(name, note)));
+                    move.lose(Wording.of(name, note));
                 }
             }
         });

@@ -2,7 +2,6 @@ package io.kagami.cli.move;
 
 import io.kagami.cli.move.Finding.Code;
 import io.kagami.cli.move.Finding.Fix;
-import io.kagami.cli.move.MoveState.Stage;
 import io.kagami.cli.wire.Offsets;
 import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -15,6 +14,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.ToLongBiFunction;
@@ -52,6 +52,7 @@ final class Finish {
     private final MoveContext move;
     private final SourceReader source;
     private final boolean force;
+    private final long timeoutMs;
 
     /** As they were before the last successful drain, or null. */
     private Positions drained;
@@ -59,22 +60,28 @@ final class Finish {
     /** The topics that this command has handed over. */
     private final Set<String> own = new HashSet<>();
 
-    Finish(MoveContext move, SourceReader source, boolean force) {
+    Finish(MoveContext move, SourceReader source, MoveRequest request) {
         this.move = move;
         this.source = source;
-        this.force = force;
+        this.force = request.force();
+        this.timeoutMs = request.timeoutMs();
     }
 
     /** For topics without known users. The drain runs while their idle time passes. */
     Attempt attempt(List<String> topics) {
         Positions before = positions(topics);
         if (!before.equals(drained)) {
-            List<Finding> failures = Finding.failures(move.relay().drain(topics, DRAIN_MS), topics);
+            List<Finding> failures =
+                    Finding.failures(move.relay().drain(topics, Math.min(DRAIN_MS, timeoutMs)), topics);
             drained = failures.isEmpty() ? before : null;
             return Attempt.later(failures);
         }
         if (!source.watch().isIdle(topics, !force)) {
             return Attempt.later(List.of());
+        }
+        List<Finding> members = force ? List.of() : membersOnTarget();
+        if (!members.isEmpty()) {
+            return Attempt.later(members);
         }
         Set<String> known = source.topics();
         source.readAll();
@@ -84,7 +91,7 @@ final class Finish {
             return Attempt.later(List.of());
         }
         move.screen().status("Comparing the rest, and setting the group offsets and configs");
-        MirrorResponse response = move.relay().handOver(topics, HANDOVER_MS, force);
+        MirrorResponse response = move.relay().handOver(topics, Math.min(HANDOVER_MS, timeoutMs), force);
         List<Finding> failures = Finding.failures(response, topics);
         if (failures.isEmpty()) {
             own.addAll(topics);
@@ -100,6 +107,21 @@ final class Finish {
                 .filter(failure -> TEMPORARY.stream().noneMatch(failure::is))
                 .toList();
         return lasting.isEmpty() ? Attempt.later(failures) : new Attempt(false, true, lasting);
+    }
+
+    /** The target refuses offsets for a group that has members. */
+    private List<Finding> membersOnTarget() {
+        Set<String> moving = drained.offsets().keySet();
+        List<String> busy = moving.isEmpty()
+                ? List.of()
+                : GroupReader.read(move.target().wire(), moving::contains).groups().entrySet().stream()
+                        .filter(group -> !group.getValue().active().isEmpty())
+                        .map(Map.Entry::getKey)
+                        .toList();
+        return busy.isEmpty()
+                ? List.of()
+                : List.of(Wording.of(
+                        null, StatusCode.HANDOVER_TARGET_GROUPS.of(Printable.list(busy, Printable::of, 10))));
     }
 
     private Positions positions(List<String> topics) {
@@ -128,19 +150,7 @@ final class Finish {
                     || (ends.isEmpty() && source.topics().contains(topic))) {
                 throw new Refused("The end offsets of " + topic + " are not confirmed yet.");
             }
-            long late = excess(receipts.get(topic), ends);
-            String lack =
-                    "the source has received records since the topic was handed to the target, which lacks them (offsets: "
-                            + late + ")";
-            if (late > 0 && acceptsDifferences()) {
-                move.warn(List.of(Code.SOURCE_CHANGED.of(topic, lack)));
-            } else if (late > 0) {
-                failures.add(Code.SOURCE_CHANGED.of(
-                        topic,
-                        lack
-                                + ". Stop the producers on the source. Then send those records to the target and repeat the command with --finish --force, or copy the topic anew",
-                        Fix.START_OVER));
-            }
+            checkLateOffsets(topic, excess(receipts.get(topic), ends)).ifPresent(failures::add);
         }
         if (!handedOver.isEmpty()) {
             failures.addAll(compareGroups(handedOver));
@@ -148,11 +158,31 @@ final class Finish {
         if (!handedOver.isEmpty()
                 && failures.stream()
                         .allMatch(failure -> failure.topic() != null && earlier.contains(failure.topic()))) {
-            move.createAcls(handedOver);
-            move.setStage(handedOver, Stage.FINISHED);
+            move.finish(handedOver);
         }
         move.stopFetching(Stream.concat(handedOver.stream(), earlier.stream()).toList());
         return failures;
+    }
+
+    /** {@code --force} accepts only as many as an earlier command has reported. */
+    private Optional<Finding> checkLateOffsets(String name, long late) {
+        MoveState.Topic topic = move.state().topics().get(name);
+        Finding lack = Code.SOURCE_CHANGED.of(
+                name,
+                "the source has received records since the topic was handed to the target, which lacks them (offsets: "
+                        + late + ")");
+        if (late == 0) {
+            return Optional.empty();
+        } else if (late <= topic.lateOffsets() && (force || topic.losses().containsKey(lack.code()))) {
+            move.lose(lack);
+            return Optional.empty();
+        }
+        move.change(name, before -> before.withLateOffsets(late));
+        return Optional.of(Code.SOURCE_CHANGED.of(
+                name,
+                lack.text()
+                        + ". Stop the producers on the source. Then send those records to the target and repeat the command with --finish --force, or copy the topic anew",
+                Fix.START_OVER));
     }
 
     /** The offsets of the receipt's topic that lie beyond it. */
@@ -164,11 +194,6 @@ final class Finish {
                 .mapToLong(end -> Math.max(
                         0, end.getValue() - confirmed.getOrDefault(end.getKey().partition(), 0L)))
                 .sum();
-    }
-
-    /** Only a later command with {@code --force} accepts a difference, so that the operator has seen it. */
-    private boolean acceptsDifferences() {
-        return force && own.isEmpty();
     }
 
     private List<Finding> compareGroups(List<String> topics) {
@@ -187,7 +212,8 @@ final class Finish {
         }
         String groups = "the groups " + Printable.list(different, Printable::of, 10)
                 + " have other offsets on the source than on the target";
-        if (acceptsDifferences()) {
+        // Only a later command accepts a difference, so that the operator has seen it.
+        if (force && own.isEmpty()) {
             move.warn(List.of(Code.OFFSETS_DIFFER.of(null, groups + ", so they may repeat or skip records")));
             return List.of();
         }

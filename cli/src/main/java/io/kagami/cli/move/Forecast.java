@@ -1,17 +1,21 @@
 package io.kagami.cli.move;
 
 import io.kagami.cli.move.Finding.Code;
+import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushCost;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * What the copy of some topics will take, and which of them the source's retention threatens.
  *
- * @param hasCleaner whether the target's cleaner is known to run, which lets cheap fillers take the gaps of compacted topics
+ * @param noFillers by compacted topic, why its gaps cannot become cheap fillers
  */
-record Forecast(List<SourceTopic> topics, boolean hasCleaner, long nowMs) {
+record Forecast(List<SourceTopic> topics, Map<String, Notice> noFillers, long nowMs) {
     /** The plan cannot measure the link without writing to the target. */
     static final long BYTES_PER_SECOND = 100_000_000;
 
@@ -21,10 +25,7 @@ record Forecast(List<SourceTopic> topics, boolean hasCleaner, long nowMs) {
     private static final long URGENT_MARGIN_MS = 3_600_000;
 
     PushCost cost(SourceTopic topic) {
-        boolean fillers = hasCleaner
-                && topic.hasPolicy("compact")
-                && topic.configs().getOrDefault("min.compaction.lag.ms", "0").equals("0");
-        return cost(topic, fillers);
+        return cost(topic, topic.hasPolicy("compact") && !noFillers.containsKey(topic.name()));
     }
 
     private static PushCost cost(SourceTopic topic, boolean fillers) {
@@ -60,6 +61,10 @@ record Forecast(List<SourceTopic> topics, boolean hasCleaner, long nowMs) {
                 .toList();
     }
 
+    Set<String> urgentNames() {
+        return urgent().stream().map(SourceTopic::name).collect(Collectors.toSet());
+    }
+
     /** The time until the source may delete the partition's first record. */
     private long slackMs(SourceTopic topic, LogSample log) {
         if (log.offsets() == 0) {
@@ -81,7 +86,7 @@ record Forecast(List<SourceTopic> topics, boolean hasCleaner, long nowMs) {
     /** Retention wins if it reaches the first record before the copy begins, or the last one before the copy ends. */
     List<Finding> retentionWarnings() {
         List<SourceTopic> urgent = urgent();
-        long urgentMs = new Forecast(urgent, hasCleaner, nowMs).durationMs();
+        long urgentMs = new Forecast(urgent, noFillers, nowMs).durationMs();
         List<Finding> warnings = new ArrayList<>();
         for (SourceTopic topic : urgent) {
             long beginMs = unusedOffsetsMs(PushCost.NONE.withLeading(cost(topic).leading()));
@@ -103,14 +108,8 @@ record Forecast(List<SourceTopic> topics, boolean hasCleaner, long nowMs) {
         for (SourceTopic topic : topics) {
             PushCost cost = cost(topic);
             cost.overload(roundTripMs).ifPresent(notice -> warnings.add(Wording.of(topic.name(), notice)));
-            if (topic.hasPolicy("compact") && cost(topic, true).fillers() > cost.fillers()) {
-                warnings.add(
-                        Wording.of(
-                                topic.name(),
-                                StatusCode.PUSH_NO_FILLERS.of(
-                                        hasCleaner
-                                                ? "min.compaction.lag.ms is not 0"
-                                                : "the target's cleaner is off, or the target denies DESCRIBE_CONFIGS on its cluster")));
+            if (noFillers.containsKey(topic.name()) && cost(topic, true).fillers() > 0) {
+                warnings.add(Wording.of(topic.name(), noFillers.get(topic.name())));
             }
             if (cost.holes() + cost.fillers() > 0) {
                 warnings.add(Wording.of(topic.name(), StatusCode.PUSH_MARKER_CLIENTS.of()));

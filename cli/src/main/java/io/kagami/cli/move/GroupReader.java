@@ -3,6 +3,7 @@ package io.kagami.cli.move;
 import io.kagami.cli.wire.Groups;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.admin.Batches;
 import io.kagami.protocol.client.admin.Endpoint;
 import io.kagami.protocol.client.admin.GroupCalls;
 import io.kagami.protocol.client.admin.GroupDescription;
@@ -63,7 +64,7 @@ final class GroupReader {
                 .filter(listed -> wanted.test(listed.group()))
                 .collect(Collectors.groupingBy(Groups.Listed::coordinator))
                 .forEach((broker, all) ->
-                        TopicSurvey.slices(all, GROUPS_AT_ONCE).forEach(slice -> read(wire, broker, slice, listing)));
+                        Batches.split(all, GROUPS_AT_ONCE).forEach(slice -> read(wire, broker, slice, listing)));
         return listing;
     }
 

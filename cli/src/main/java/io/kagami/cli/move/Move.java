@@ -85,7 +85,7 @@ final class Move implements AutoCloseable {
             requireKnown();
         }
         Outcome outcome = copy.run(plan);
-        if (!outcome.receipts().isEmpty() && outcome.state() == State.FINISHED) {
+        if (!outcome.receipts().isEmpty()) {
             move.directory()
                     .writeReceipt(move.outcome(
                                     State.FINISHED, state.topicsIn(Stage.FINISHED), null, Outcome.Users.NONE, List.of())
@@ -167,6 +167,11 @@ final class Move implements AutoCloseable {
             screen.confirm(
                     "Kafka cannot undo the writes to the target",
                     "Copy to " + move.target().cluster().servers() + "?");
+            // Another move may have begun while the prompt waited.
+            List<Finding> used = Planner.used(move.target(), move.target().existing(plan.admitted()));
+            if (!used.isEmpty()) {
+                return Optional.of(outcome(State.REFUSED, plan.admitted(), used));
+            }
         }
         move.accept(plan, selection, acls);
         return Optional.empty();

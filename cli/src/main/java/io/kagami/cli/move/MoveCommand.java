@@ -83,7 +83,7 @@ public final class MoveCommand implements Callable<Integer> {
     @Option(
             names = "--force",
             description =
-                    "Finish although groups have members on the source or other offsets on the target. With --abandon, do not wait for the target.")
+                    "Finish although groups have members on the source or other offsets on the target, or a command has reported late records. With --abandon, do not wait for the target.")
     private boolean force;
 
     @Option(

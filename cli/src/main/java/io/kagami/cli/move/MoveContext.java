@@ -2,6 +2,7 @@ package io.kagami.cli.move;
 
 import io.kagami.cli.move.MoveState.Stage;
 import io.kagami.protocol.ledger.Receipt;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -11,7 +12,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /** What the steps of one command share, and the changes to the stored state. */
 final class MoveContext {
@@ -22,6 +24,9 @@ final class MoveContext {
     private final Supplier<Relay> relay;
     private final MoveScreen screen;
     private final Set<Finding> warnings = new LinkedHashSet<>();
+
+    /** The topics that this command has finished. */
+    private final List<String> finished = new ArrayList<>();
 
     MoveContext(
             Side source,
@@ -85,14 +90,13 @@ final class MoveContext {
     /** Stores the plan's topics. Nothing is written to the target for a topic that is not stored. */
     void accept(Plan plan, Selection selection, boolean copiesAcls) {
         Set<String> admitted = Set.copyOf(plan.admitted());
-        Set<String> urgent =
-                plan.forecast().urgent().stream().map(SourceTopic::name).collect(Collectors.toSet());
+        Set<String> urgent = plan.forecast().urgentNames();
         for (SourceTopic topic : plan.forecast().topics()) {
             if (admitted.contains(topic.name())) {
                 double bytesPerOffset =
                         topic.bytes() == 0 ? MoveState.BYTES_PER_OFFSET : (double) topic.bytes() / topic.offsets();
                 state.topics()
-                        .put(
+                        .putIfAbsent(
                                 topic.name(),
                                 new MoveState.Topic(Stage.COPYING, bytesPerOffset, urgent.contains(topic.name())));
             }
@@ -104,6 +108,27 @@ final class MoveContext {
     void setStage(Collection<String> topics, Stage stage) {
         state.setStage(topics, stage);
         directory.write(state);
+    }
+
+    void change(String name, UnaryOperator<MoveState.Topic> change) {
+        MoveState.Topic before = state.topics().get(name);
+        if (before != null && !change.apply(before).equals(before)) {
+            state.topics().put(name, change.apply(before));
+            directory.write(state);
+        }
+    }
+
+    /** Warns of records that the target lacks, and keeps that for the topic's receipt. */
+    void lose(Finding loss) {
+        change(loss.topic(), topic -> topic.withLoss(loss));
+        warn(List.of(loss));
+    }
+
+    /** Their applications can start on the target, whatever else the command reports. */
+    void finish(List<String> topics) {
+        createAcls(topics);
+        setStage(topics, Stage.FINISHED);
+        finished.addAll(topics);
     }
 
     /** @param finishing topics that count as finished */
@@ -128,7 +153,8 @@ final class MoveContext {
     }
 
     Outcome outcome(Outcome.State result, List<String> topics, Plan plan, Outcome.Users users, List<Finding> errors) {
-        Map<String, Receipt> receipts = result == Outcome.State.FINISHED ? relay().receipts() : Map.of();
+        List<String> moved = result == Outcome.State.FINISHED ? topics : finished;
+        Map<String, Receipt> receipts = moved.isEmpty() ? Map.of() : relay().receipts();
         return new Outcome(
                 result,
                 source.cluster(),
@@ -138,9 +164,11 @@ final class MoveContext {
                         .filter(Predicate.not(Set.copyOf(topics)::contains))
                         .toList(),
                 plan,
-                topics.stream().map(receipts::get).filter(Objects::nonNull).toList(),
+                moved.stream().map(receipts::get).filter(Objects::nonNull).toList(),
                 users,
                 errors,
-                List.copyOf(warnings));
+                Stream.concat(warnings.stream(), state.losses(moved).stream())
+                        .distinct()
+                        .toList());
     }
 }

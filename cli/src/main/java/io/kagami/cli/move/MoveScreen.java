@@ -19,6 +19,7 @@ import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.PushCost;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.SuggestedCommand;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -47,6 +48,7 @@ final class MoveScreen {
     private String lastStatus = "";
     private long lastLineMs;
     private boolean aborted;
+    private volatile boolean misspelled;
 
     /** @param dir null in a dry run without one */
     MoveScreen(Screen screen, boolean json, Path dir) {
@@ -80,6 +82,7 @@ final class MoveScreen {
                         if (line.strip().equalsIgnoreCase(FINISH)) {
                             return true;
                         }
+                        misspelled = true;
                     }
                     return false;
                 },
@@ -106,12 +109,12 @@ final class MoveScreen {
                         "Time",
                         "about " + Times.duration(Math.max(1_000, forecast.durationMs())) + " at "
                                 + Forecast.BYTES_PER_SECOND / 1_000_000 + " MB/s, while the applications run");
-        if (Forecast.unusedOffsetsMs(cost) >= 1_000) {
+        if (Forecast.unusedOffsetsMs(cost) >= 1_000 || cost.fillers() > 0) {
             answer.fact(
                     "Gaps",
                     "the target fills " + Numbers.count(cost.leading() + cost.holes() + cost.fillers())
                             + " offsets without a record, which takes about "
-                            + Times.duration(Forecast.unusedOffsetsMs(cost)) + " of that time and "
+                            + Times.duration(Math.max(1_000, Forecast.unusedOffsetsMs(cost))) + " of that time and "
                             + Numbers.bytes(Forecast.unusedOffsetsBytes(cost)));
         }
         if (earlierTopics > 0) {
@@ -144,8 +147,7 @@ final class MoveScreen {
     /** A terminal gets the largest topics. */
     private List<String> table(Plan plan) {
         List<SourceTopic> all = plan.forecast().topics();
-        Set<String> urgent =
-                plan.forecast().urgent().stream().map(SourceTopic::name).collect(Collectors.toSet());
+        Set<String> urgent = plan.forecast().urgentNames();
         Table table = new Table("TOPIC", "PARTITIONS", "OFFSETS", "SIZE", "NOTE");
         all.stream()
                 .sorted(Comparator.comparingLong(SourceTopic::bytes).reversed())
@@ -191,11 +193,20 @@ final class MoveScreen {
     }
 
     void caughtUp(int topics, Users users) {
-        List<String> lines = new ArrayList<>(List.of(
-                "The target has caught up with " + Numbers.of(topics, "topic") + ", and keeps following the source."));
+        List<String> lines =
+                new ArrayList<>(screen.fit(hasCaughtUp(topics, users) + ", and keeps following the source."));
         lines.addAll(users(users));
         lines.addAll(screen.fit("Stop the applications. Then type '" + FINISH + "' and press Enter."));
+        if (misspelled) {
+            lines.addAll(screen.fit(
+                    "Only the word '" + FINISH + "' continues. Ctrl-C ends this command, and keeps the move."));
+        }
         show(lines.toString(), lines);
+    }
+
+    private static String hasCaughtUp(int topics, Users users) {
+        return "The target has caught up with " + Numbers.of(topics, "topic")
+                + (users.unstable().isEmpty() ? "" : " as far as their open transactions");
     }
 
     void awaiting(Users users) {
@@ -219,6 +230,10 @@ final class MoveScreen {
                     + Printable.list(
                             users.producers().entrySet(), MoveScreen::written, screen.live() ? ROWS_MAX : 1_000)));
         }
+        if (!users.unstable().isEmpty()) {
+            lines.addAll(screen.fit("  Open transactions hold back the copy of: "
+                    + Printable.list(users.unstable().keySet(), Printable::of, screen.live() ? ROWS_MAX : 1_000)));
+        }
         if (!users.groups().isEmpty()) {
             lines.addAll(screen.fit("  Active groups: "
                     + Printable.list(users.groups(), Printable::of, screen.live() ? ROWS_MAX : 1_000)));
@@ -228,9 +243,7 @@ final class MoveScreen {
 
     private static String written(Map.Entry<String, List<String>> topic) {
         return topic.getKey()
-                + (topic.getValue().isEmpty()
-                        ? ""
-                        : " (ID " + Printable.list(topic.getValue(), Printable::of, 3) + ")");
+                + (topic.getValue().isEmpty() ? "" : " (" + Printable.list(topic.getValue(), Printable::text, 3) + ")");
     }
 
     void status(String text) {
@@ -267,11 +280,17 @@ final class MoveScreen {
         switch (outcome.state()) {
             case PLANNED -> print(List.of("", "This was a dry run; nothing was changed."));
             case REFUSED -> printFailure("The move is refused, and nothing was written to the target.", outcome);
-            case FAILED ->
-                printFailure("The move has not finished. Do not start the applications on the target.", outcome);
+            case FAILED -> {
+                if (outcome.receipts().isEmpty()) {
+                    printFailure("The move has not finished. Do not start the applications on the target.", outcome);
+                } else {
+                    receipt(outcome);
+                    printFailure("These other topics need your attention:", outcome);
+                }
+            }
             case CAUGHT_UP -> {
                 print(List.of(
-                        "", screen.bold("The target has caught up with " + named + ". The move has not finished.")));
+                        "", screen.bold(hasCaughtUp(topics.size(), outcome.users()) + ". The move has not finished.")));
                 print(users(outcome.users()));
                 print(List.of("", "Next, stop the applications and run: " + command("--finish")));
             }
@@ -306,11 +325,20 @@ final class MoveScreen {
                                 .map(Receipt.GroupReceipt::group)
                                 .distinct()
                                 .count()));
+        List<Finding> losses = outcome.warnings().stream()
+                .filter(warning -> warning.is(StatusCode.RETENTION_GAP) || warning.is(Finding.Code.SOURCE_CHANGED))
+                .filter(warning ->
+                        receipts.stream().anyMatch(receipt -> receipt.topic().equals(warning.topic())))
+                .toList();
+        List<Finding> offsets = outcome.warnings().stream()
+                .filter(warning -> warning.is(Finding.Code.OFFSETS_DIFFER))
+                .toList();
         Answer answer = new Answer(screen)
-                .verdict("Moved " + Numbers.of(receipts.size(), "topic") + ". Start the applications on "
-                        + outcome.target().servers() + ".")
-                .fact("Records", "compared, and equal at the same offsets")
-                .fact("Groups", "continue at the offsets that they had on the source")
+                .verdict("Moved " + Numbers.of(receipts.size(), "topic") + ". Start "
+                        + (outcome.errors().isEmpty() && outcome.unfinished().isEmpty() ? "the" : "their")
+                        + " applications on " + outcome.target().servers() + ".")
+                .fact("Records", "compared, and equal at the same offsets" + except(losses))
+                .fact("Groups", "continue at the offsets that they had on the source" + except(offsets))
                 .fact("Receipt", dir.resolve("receipt.json").toString());
         if (!outcome.unfinished().isEmpty()) {
             answer.fact("Not moved", TopicNotes.names(outcome.unfinished()));
@@ -319,9 +347,19 @@ final class MoveScreen {
         print(answer.lines(0));
         print(List.of(""));
         print(withRest(table, receipts.size()));
+        if (!losses.isEmpty() || !offsets.isEmpty()) {
+            print(List.of(""));
+            print(lines(
+                    "Warning: ",
+                    Stream.concat(losses.stream(), offsets.stream()).toList()));
+        }
         if (!outcome.unfinished().isEmpty()) {
             print(List.of("", "To keep copying the others: " + command()));
         }
+    }
+
+    private static String except(List<Finding> warnings) {
+        return warnings.isEmpty() ? "" : ", except as the warning below says";
     }
 
     private void printFailure(String verdict, Outcome outcome) {
@@ -347,7 +385,7 @@ final class MoveScreen {
         List<String> lines = new ArrayList<>();
         topics.forEach((finding, names) -> {
             String text = (names.isEmpty() ? "" : TopicNotes.names(names) + ": ") + finding.text();
-            lines.addAll(screen.fit(prefix + text + (text.endsWith(".") ? "" : ".")));
+            lines.addAll(screen.fit(prefix + text.replaceFirst("\\.$", "") + " (" + finding.code() + ")."));
             String words = names.stream().map(CommandText::onlyMatching).collect(Collectors.joining(","));
             switch (dir == null ? Finding.Fix.NONE : finding.fix()) {
                 case START_OVER ->

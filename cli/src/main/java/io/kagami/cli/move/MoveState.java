@@ -35,8 +35,36 @@ final class MoveState {
         FINISHED
     }
 
-    /** @param urgent whether the source's retention threatens its records */
-    record Topic(Stage stage, double bytesPerOffset, boolean urgent) {}
+    /**
+     * @param urgent whether the source's retention threatens its records
+     * @param lateOffsets those that the source has received after the finish, as a command has last reported them
+     * @param losses by code, why the target lacks records. Every receipt repeats them.
+     */
+    record Topic(Stage stage, double bytesPerOffset, boolean urgent, long lateOffsets, Map<String, String> losses) {
+        Topic(Stage stage, double bytesPerOffset, boolean urgent) {
+            this(stage, bytesPerOffset, urgent, 0, Map.of());
+        }
+
+        /** A new copy has none of the old one's losses. */
+        Topic in(Stage next) {
+            return next == Stage.STARTING_OVER
+                    ? new Topic(next, bytesPerOffset, urgent)
+                    : new Topic(next, bytesPerOffset, urgent, lateOffsets, losses);
+        }
+
+        Topic withLoss(Finding loss) {
+            Map<String, String> all = new TreeMap<>(losses);
+            all.put(loss.code(), loss.text());
+            return new Topic(stage, bytesPerOffset, urgent, lateOffsets, all);
+        }
+
+        /** The operator must accept the new number. */
+        Topic withLateOffsets(long late) {
+            Map<String, String> others = new TreeMap<>(losses);
+            others.remove(Finding.Code.SOURCE_CHANGED.name());
+            return new Topic(stage, bytesPerOffset, urgent, late, others);
+        }
+    }
 
     private Cluster source;
     private Cluster target;
@@ -85,8 +113,15 @@ final class MoveState {
     }
 
     void setStage(Collection<String> names, Stage stage) {
-        names.forEach(name ->
-                topics.computeIfPresent(name, (same, old) -> new Topic(stage, old.bytesPerOffset(), old.urgent())));
+        names.forEach(name -> topics.computeIfPresent(name, (same, old) -> old.in(stage)));
+    }
+
+    List<Finding> losses(Collection<String> names) {
+        return names.stream()
+                .filter(name -> topics.get(name) != null)
+                .flatMap(name -> topics.get(name).losses().entrySet().stream()
+                        .map(loss -> new Finding(loss.getKey(), name, loss.getValue(), Finding.Fix.NONE)))
+                .toList();
     }
 
     /** The ACLs that the operator has accepted, and that the target may still lack. */
@@ -111,7 +146,11 @@ final class MoveState {
                         "bytesPerOffset",
                         topic.bytesPerOffset(),
                         "urgent",
-                        topic.urgent()))));
+                        topic.urgent(),
+                        "lateOffsets",
+                        topic.lateOffsets(),
+                        "losses",
+                        topic.losses()))));
         json.put("topics", rows);
         json.put("pendingAcls", pendingAcls.stream().map(Acl::fields).toList());
         return json;
@@ -143,7 +182,9 @@ final class MoveState {
                 new Topic(
                         Stage.valueOf(text(row, "stage")),
                         field(row, "bytesPerOffset", Number.class).doubleValue(),
-                        field(row, "urgent", Boolean.class))));
+                        field(row, "urgent", Boolean.class),
+                        field(row, "lateOffsets", Long.class),
+                        texts(field(row, "losses", Map.class)))));
         for (Object row : field(json, "pendingAcls", List.class)) {
             state.pendingAcls.add(new Acl(
                     AclResource.valueOf(text(row, "resourceType")),
@@ -167,6 +208,12 @@ final class MoveState {
     private static List<String> words(Object json, String name) {
         List<?> words = field(json, name, List.class);
         return words.stream().map(String::valueOf).toList();
+    }
+
+    private static Map<String, String> texts(Map<?, ?> json) {
+        Map<String, String> texts = new TreeMap<>();
+        json.keySet().forEach(key -> texts.put(key.toString(), text(json, key.toString())));
+        return texts;
     }
 
     private static String text(Object json, String name) {

@@ -12,13 +12,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /**
  * How a command has ended.
  *
  * @param topics those that the state applies to
  * @param unfinished the move's other topics that are still being copied
+ * @param receipts of the topics that have moved, also if the command has failed for others
  * @param plan null unless the command has made one
  */
 record Outcome(
@@ -51,9 +51,12 @@ record Outcome(
         }
     }
 
-    /** @param producers the IDs of those that have recently written, by topic, as far as the source tells */
-    record Users(SortedMap<String, List<String>> producers, List<String> groups) {
-        static final Users NONE = new Users(new TreeMap<>(), List.of());
+    /**
+     * @param producers the IDs of those that have recently written, by topic, as far as the source tells
+     * @param unstable by topic, the offsets from its first open transactions on, which cannot be copied yet
+     */
+    record Users(SortedMap<String, List<String>> producers, List<String> groups, SortedMap<String, Long> unstable) {
+        static final Users NONE = new Users(new TreeMap<>(), List.of(), new TreeMap<>());
 
         boolean isEmpty() {
             return producers.isEmpty() && groups.isEmpty();
@@ -85,6 +88,7 @@ record Outcome(
         json.put("receipts", receipts.stream().map(Outcome::toJson).toList());
         json.put("activeProducers", users.producers());
         json.put("activeGroups", users.groups());
+        json.put("offsetsBehindTransactions", users.unstable());
         json.put("errors", toJson(errors));
         json.put("warnings", toJson(warnings));
         return json;
@@ -95,8 +99,7 @@ record Outcome(
     }
 
     private static Map<String, Object> toJson(Plan plan) {
-        Set<String> urgent =
-                plan.forecast().urgent().stream().map(SourceTopic::name).collect(Collectors.toSet());
+        Set<String> urgent = plan.forecast().urgentNames();
         List<Map<String, Object>> topics = new ArrayList<>();
         for (SourceTopic topic : plan.forecast().topics()) {
             PushCost cost = plan.forecast().cost(topic);

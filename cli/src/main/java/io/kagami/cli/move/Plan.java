@@ -24,8 +24,12 @@ record Plan(
         List<Finding> warnings) {
     /** The topics that no refusal concerns. */
     List<String> admitted() {
+        return admitted(forecast.topics(), refusals);
+    }
+
+    static List<String> admitted(List<SourceTopic> topics, List<Finding> refusals) {
         Set<String> refused = refusals.stream().map(Finding::topic).collect(Collectors.toCollection(HashSet::new));
-        return forecast.topics().stream()
+        return topics.stream()
                 .map(SourceTopic::name)
                 .filter(name -> !refused.contains(name) && !refused.contains(null))
                 .toList();

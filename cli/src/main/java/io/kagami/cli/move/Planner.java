@@ -8,11 +8,9 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.client.ClusterMetadata;
-import io.kagami.protocol.client.admin.ConfigCalls;
-import io.kagami.protocol.client.admin.ConfigEntry;
+import io.kagami.protocol.client.admin.Batches;
 import io.kagami.protocol.client.admin.Endpoint;
 import io.kagami.protocol.client.admin.GroupCalls;
-import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.client.admin.TopicCalls.NewTopic;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.Notice;
@@ -31,7 +29,6 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
@@ -41,14 +38,14 @@ final class Planner {
     private static final long FETCH_WAIT_MS = 30_000;
     private static final String MIN_ISR = "min.insync.replicas";
     private static final String UNCLEAN = "unclean.leader.election.enable";
-    private static final String CLEANER_ENABLED = "log.cleaner.enable";
-    private static final String CLEANER_THREADS = "log.cleaner.threads";
 
     private final Side source;
     private final Side target;
     private final Supplier<Relay> relay;
     private final List<Finding> refusals = new ArrayList<>();
     private final List<Finding> warnings = new ArrayList<>();
+    private final List<NewTopic> creations = new ArrayList<>();
+    private final Map<String, Notice> noFillers = new HashMap<>();
 
     /** @param relay waits for the node, which starts while the clusters are read */
     Planner(Side source, Side target, Supplier<Relay> relay) {
@@ -68,10 +65,7 @@ final class Planner {
             Collection<String> aclTopics,
             boolean copiesAcls,
             boolean whole) {
-        Forecast forecast = new Forecast(
-                new TopicSurvey(source, refusals::add).read(metadata),
-                hasCleaner(),
-                InstantSource.system().millis());
+        List<SourceTopic> topics = new TopicSurvey(source, refusals::add).read(metadata);
         Set<String> names = metadata.topics().keySet();
         Set<String> groups = listing.within(names).keySet();
         checkSourceGroups(listing);
@@ -87,28 +81,14 @@ final class Planner {
             acls = access.plan(aclTopics, copiesAcls, refusals::add, warnings::add);
             access.missingUsers().ifPresent(warnings::add);
         }
-        warnings.addAll(forecast.warnings(roundTripMs()));
-        Plan plan = new Plan(forecast, new ArrayList<>(), existing.keySet(), groups, acls, refusals, warnings);
         if (refusals.isEmpty() || !whole) {
-            fetch(plan.admitted());
-            tryPush(plan, existing);
+            fetch(Plan.admitted(topics, refusals));
+            tryPush(topics, existing);
         }
-        return plan;
-    }
-
-    private boolean hasCleaner() {
-        return target.metadata(List.of()).nodes().keySet().stream().allMatch(broker -> {
-            String name = broker.toString();
-            Result<List<ConfigEntry>> configs = target.wire()
-                    .call(
-                            broker,
-                            ConfigCalls.describe(
-                                    ConfigCalls.BROKER, List.of(name), List.of(CLEANER_ENABLED, CLEANER_THREADS)))
-                    .get(name);
-            Map<String, String> values = configs.ok() ? ConfigEntry.values(configs.value()) : Map.of();
-            return !"false".equals(values.get(CLEANER_ENABLED))
-                    && !values.getOrDefault(CLEANER_THREADS, "0").equals("0");
-        });
+        Forecast forecast =
+                new Forecast(topics, noFillers, InstantSource.system().millis());
+        warnings.addAll(forecast.warnings(roundTripMs()));
+        return new Plan(forecast, creations, existing.keySet(), groups, acls, refusals, warnings);
     }
 
     private long roundTripMs() {
@@ -154,26 +134,33 @@ final class Planner {
     /** Returns the replication factor of each topic that the target has. */
     private Map<String, Integer> checkTargetTopics(Set<String> names) {
         ClusterMetadata metadata = target.existing(names);
-        Map<TopicPartition, Long> ends = new Offsets(target.wire()).ends(metadata);
-        ends.entrySet().stream()
-                .filter(end -> end.getValue() > 0)
-                .map(end -> end.getKey().topic())
-                .distinct()
-                .sorted()
-                .forEach(name -> refusals.add(Code.TARGET_TOPIC_USED.of(
-                        name,
-                        "the target's topic has been written to. Check that --from and --to are not swapped. To continue an earlier move, specify its --dir."
-                                + " If that is lost, delete the topic on the target; or leave it out with --exclude")));
+        refusals.addAll(used(target, metadata));
         return metadata.topics().isEmpty()
                 ? Map.of()
                 : TopicSurvey.replicas(target, List.copyOf(metadata.topics().keySet()));
+    }
+
+    /** The refusals for those of the target's topics that have been written to. */
+    static List<Finding> used(Side target, ClusterMetadata metadata) {
+        return new Offsets(target.wire())
+                .ends(metadata).entrySet().stream()
+                        .filter(end -> end.getValue() > 0)
+                        .map(end -> end.getKey().topic())
+                        .distinct()
+                        .sorted()
+                        .map(
+                                name -> Code.TARGET_TOPIC_USED.of(
+                                        name,
+                                        "the target's topic has been written to. Check that --from and --to are not swapped. To continue an earlier move, specify its --dir."
+                                                + " If that is lost, delete the topic on the target; or leave it out with --exclude"))
+                        .toList();
     }
 
     private void checkTargetGroups(Set<String> groups) {
         Wire wire = target.wire();
         List<String> denied = new ArrayList<>();
         Endpoint broker = Endpoint.of(wire.client(), target.anyBroker());
-        for (List<String> slice : TopicSurvey.slices(List.copyOf(groups), 200)) {
+        for (List<String> slice : Batches.split(List.copyOf(groups), 200)) {
             List<Boolean> allowed = wire.await(Tasks.all(slice.stream()
                     .map(group -> GroupCalls.mayRead(group).sendTo(broker))
                     .toList()));
@@ -216,8 +203,8 @@ final class Planner {
                 name, "the source has not served the topic within " + FETCH_WAIT_MS / 1000 + " s")));
     }
 
-    private void tryPush(Plan plan, Map<String, Integer> existing) {
-        List<String> names = plan.admitted();
+    private void tryPush(List<SourceTopic> topics, Map<String, Integer> existing) {
+        List<String> names = Plan.admitted(topics, refusals);
         if (names.isEmpty()) {
             return;
         }
@@ -229,17 +216,20 @@ final class Planner {
                 .forEach(warnings::add);
         Map<String, Integer> defaults = new HashMap<>();
         for (TopicResult result : response.topics()) {
-            Objects.requireNonNullElse(result.causes(), List.<Notice>of()).stream()
-                    .filter(cause -> cause.is(StatusCode.PUSH_CREATES))
-                    .forEach(cause -> defaults.put(
-                            result.topic(), Integer.parseInt(cause.values().get("replicas"))));
+            for (Notice cause : Objects.requireNonNullElse(result.causes(), List.<Notice>of())) {
+                if (cause.is(StatusCode.PUSH_CREATES)) {
+                    defaults.put(result.topic(), Integer.parseInt(cause.values().get("replicas")));
+                } else if (cause.is(StatusCode.PUSH_NO_FILLERS)) {
+                    noFillers.put(result.topic(), cause);
+                }
+            }
         }
         int brokers = target.metadata(List.of()).nodes().size();
-        for (SourceTopic topic : plan.forecast().topics()) {
+        for (SourceTopic topic : topics) {
             int replicas = existing.getOrDefault(topic.name(), topic.replicas());
             if (defaults.containsKey(topic.name())) {
                 replicas = Math.max(defaults.get(topic.name()), Math.min(topic.replicas(), brokers));
-                creation(topic, replicas, defaults.get(topic.name())).ifPresent(plan.creations()::add);
+                creation(topic, replicas, defaults.get(topic.name())).ifPresent(creations::add);
             }
             if (replicas < topic.replicas()) {
                 warnings.add(Code.FEWER_REPLICAS.of(

@@ -17,6 +17,7 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.PushState;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -31,7 +32,6 @@ import java.util.stream.Stream;
 final class Relay implements AutoCloseable {
     private static final String SOURCE = "source";
     private static final String TARGET = "target";
-    private static final String HANDED_OVER = "HANDED_OVER";
 
     /**
      * One topic of the node.
@@ -56,7 +56,7 @@ final class Relay implements AutoCloseable {
         }
 
         boolean isHandedOver() {
-            return HANDED_OVER.equals(pushState);
+            return PushState.HANDED_OVER.name().equals(pushState);
         }
 
         boolean isFetching() {
@@ -136,6 +136,10 @@ final class Relay implements AutoCloseable {
         Map<String, MirrorTopicDescription> pushes = new HashMap<>();
         Objects.requireNonNullElse(mirrors.get(TARGET).pushes(), List.<MirrorTopicDescription>of())
                 .forEach(push -> pushes.put(push.topic(), push));
+        Map<String, List<Notice>> problems = mirrors.get(TARGET).health().notes().stream()
+                .collect(Collectors.groupingBy(
+                        note -> note.values().getOrDefault(Notice.SUBJECTS, ""),
+                        Collectors.mapping(note -> note.with(Notice.SUBJECTS, null), Collectors.toList())));
         Map<String, Topic> topics = new TreeMap<>();
         for (MirrorTopicDescription topic : mirrors.get(SOURCE).topics()) {
             MirrorTopicDescription push = pushes.get(topic.topic());
@@ -146,16 +150,9 @@ final class Relay implements AutoCloseable {
                             topic.partitions(),
                             push == null ? null : push.desiredState(),
                             push == null ? List.of() : push.partitions(),
-                            problemsOf(mirrors.get(TARGET), topic.topic())));
+                            problems.getOrDefault(topic.topic(), List.of())));
         }
         return topics;
-    }
-
-    private static List<Notice> problemsOf(MirrorDescription target, String topic) {
-        return target.health().notes().stream()
-                .filter(note -> topic.equals(note.values().get(Notice.SUBJECTS)))
-                .map(note -> note.with(Notice.SUBJECTS, null))
-                .toList();
     }
 
     MirrorResponse start(Collection<String> topics) {

@@ -121,7 +121,7 @@ final class SourceReader {
         }
         SortedMap<String, List<String>> written = new TreeMap<>();
         users.written().forEach(topic -> written.put(topic, producers.getOrDefault(topic, List.of())));
-        return new Outcome.Users(written, users.groups());
+        return new Outcome.Users(written, users.groups(), watch.unstable(names));
     }
 
     /** Kafka shows only idempotent producers, from 2.8 on, and their transactional IDs from 3.0 on. */
@@ -143,7 +143,7 @@ final class SourceReader {
                         if (producer.lastTimestamp() >= sinceMs || producer.currentTxnStartOffset() >= 0) {
                             found.computeIfAbsent(partition.topic(), topic -> new TreeSet<>())
                                     .add(transactionalIds.getOrDefault(
-                                            producer.producerId(), Long.toString(producer.producerId())));
+                                            producer.producerId(), "producer ID " + producer.producerId()));
                         }
                     }
                 }));

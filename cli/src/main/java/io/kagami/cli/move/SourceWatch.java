@@ -6,6 +6,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
@@ -80,6 +82,16 @@ final class SourceWatch {
     /** What can be copied now. */
     Map<TopicPartition, Long> stableEnds(Collection<String> topics) {
         return within(stableEnds, topics);
+    }
+
+    /** By topic, the offsets above the last stable offsets. */
+    SortedMap<String, Long> unstable(Collection<String> topics) {
+        SortedMap<String, Long> offsets = new TreeMap<>();
+        ends(topics)
+                .forEach((partition, end) ->
+                        offsets.merge(partition.topic(), end - stableEnds.getOrDefault(partition, end), Long::sum));
+        offsets.values().removeIf(count -> count <= 0);
+        return offsets;
     }
 
     private static Map<TopicPartition, Long> within(Map<TopicPartition, Long> all, Collection<String> topics) {

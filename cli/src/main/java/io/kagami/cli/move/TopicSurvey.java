@@ -4,6 +4,7 @@ import io.kagami.cli.move.Finding.Code;
 import io.kagami.cli.wire.Offsets;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.admin.Batches;
 import io.kagami.protocol.client.admin.ConfigCalls;
 import io.kagami.protocol.client.admin.ConfigEntry;
 import io.kagami.protocol.client.admin.MetadataCalls;
@@ -72,7 +73,7 @@ final class TopicSurvey {
         });
         sample(metadata, samples);
         List<SourceTopic> topics = new ArrayList<>();
-        for (List<String> names : slices(List.copyOf(metadata.topics().keySet()), TOPICS_AT_ONCE)) {
+        for (List<String> names : Batches.split(List.copyOf(metadata.topics().keySet()), TOPICS_AT_ONCE)) {
             var configs = wire.call(source.anyBroker(), ConfigCalls.describe(ConfigCalls.TOPIC, names, null));
             Map<String, Integer> replicas = replicas(source, names);
             for (String name : names) {
@@ -145,7 +146,7 @@ final class TopicSurvey {
                 }
             }
             int samplesLeft = left;
-            byLeader.forEach((leader, partitions) -> slices(partitions, PARTITIONS_AT_ONCE)
+            byLeader.forEach((leader, partitions) -> Batches.split(partitions, PARTITIONS_AT_ONCE)
                     .forEach(slice -> fetch(metadata, leader, slice, samples, samplesLeft)));
         }
     }
@@ -208,11 +209,5 @@ final class TopicSurvey {
                 new CommitFilter(Objects.requireNonNullElse(data.abortedTransactions(), List.of())),
                 samplesLeft);
         return !batches.isEmpty();
-    }
-
-    static <T> List<List<T>> slices(List<T> all, int size) {
-        return IntStream.iterate(0, from -> from < all.size(), from -> from + size)
-                .mapToObj(from -> all.subList(from, Math.min(all.size(), from + size)))
-                .toList();
     }
 }

@@ -153,6 +153,9 @@ final class Wording {
             case PUSH_SWEEP_STALLED ->
                 "the target has not removed the fillers for compacted offsets: " + plain(value.apply("reason"))
                         + ". Get its brokers and their log cleaners running. A topic that starts over while the cleaner is off needs no fillers";
+            case PUSH_UNVERIFIABLE ->
+                "the target's record at offset " + value.apply("offset")
+                        + " cannot be compared, because the source has compacted it since an interruption";
             case PUSH_OTHER_TOPIC -> "the target uses this name for a topic of its own";
             case PUSH_CONFIGS_CONFLICT ->
                 "somebody else has set " + value.apply("configs")
@@ -165,7 +168,7 @@ final class Wording {
             case PUSH_CONFIGS_KEPT -> "the target's topic keeps the configs of the copy, such as unlimited retention";
             case TOPIC_DELETED -> "the topic was deleted on the source";
             case TOPIC_RECREATED, SOURCE_OFFSET_DECREASED, PARTITIONS_REMOVED ->
-                "the topic was deleted and created again on the source";
+                "the topic was deleted and created again on the source, so only the target may have its old records";
             case LOGS_DIVERGE,
                     EMPTY_LOG_DIVERGES,
                     DIVERGENCE_NOT_LOCATED,
@@ -173,7 +176,7 @@ final class Wording {
                     LOCAL_RECORDS,
                     NO_ALIGNMENT_POSITION,
                     EPOCH_DECREASED ->
-                "the source has lost or replaced records that were already copied, as after an unclean leader election";
+                "the source has lost or replaced records that were already copied, as after an unclean leader election, so only the target may have them";
             case COMPACTION_GAP, PUSH_COMPACTION_GAP ->
                 "the copy has paused for longer than delete.retention.ms, so the target may keep keys that the source has deleted";
             case RETENTION_GAP, PUSH_SKIPPED ->

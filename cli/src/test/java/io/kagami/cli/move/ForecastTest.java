@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.protocol.client.admin.TopicCalls;
 import io.kagami.protocol.records.CommitFilter;
 import io.kagami.protocol.status.PushCost;
+import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -30,9 +31,10 @@ class ForecastTest {
     void theHolesOfACompactedTopicArePricedAsFillersIfTheTargetCleans() {
         List<SourceTopic> sparse =
                 List.of(topic("sparse", 1, log(0, 1_000_000, 100, 0), Map.of("cleanup.policy", "compact")));
-        Forecast withoutCleaner = new Forecast(sparse, false, NOW_MS);
+        Forecast withoutCleaner =
+                new Forecast(sparse, Map.of("sparse", StatusCode.PUSH_NO_FILLERS.of("the cleaner is off")), NOW_MS);
 
-        assertThat(new Forecast(sparse, true, NOW_MS).cost().fillers()).isEqualTo(990_000);
+        assertThat(new Forecast(sparse, Map.of(), NOW_MS).cost().fillers()).isEqualTo(990_000);
         assertThat(withoutCleaner.cost().holes()).isEqualTo(990_000);
         assertThat(withoutCleaner.warnings(0)).extracting(Finding::code).contains("PUSH_NO_FILLERS");
     }
@@ -59,7 +61,7 @@ class ForecastTest {
                                 1,
                                 log(0, 1_000, 1, 7 * DAY_MS),
                                 Map.of("cleanup.policy", "compact", "retention.ms", "1"))),
-                true,
+                Map.of(),
                 NOW_MS);
 
         assertThat(forecast.urgent()).extracting(SourceTopic::name).containsExactly("old", "full");
@@ -72,7 +74,7 @@ class ForecastTest {
         for (SourceTopic topic : List.of(
                 topic("high", 1, log(start, start + 1_000, 1, 7 * DAY_MS), A_WEEK),
                 topic("large", 1, log(0, 1_000_000_000, 1, 3_600_000), Map.of("retention.ms", "3600000")))) {
-            assertThat(new Forecast(List.of(topic), true, NOW_MS).retentionWarnings())
+            assertThat(new Forecast(List.of(topic), Map.of(), NOW_MS).retentionWarnings())
                     .extracting(Finding::code)
                     .containsExactly("RETENTION_MAY_WIN");
         }

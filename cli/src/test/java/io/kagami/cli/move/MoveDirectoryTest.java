@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,7 +26,10 @@ class MoveDirectoryTest {
     private static MoveState state() {
         MoveState state = new MoveState();
         state.define(OLD, NEW, new Selection(List.of("all"), List.of("tmp.*")), true);
-        state.topics().put("orders", new MoveState.Topic(MoveState.Stage.COPYING, 12.5, true));
+        state.topics()
+                .put(
+                        "orders",
+                        new MoveState.Topic(MoveState.Stage.COPYING, 12.5, true, 3, Map.of("RETENTION_GAP", "why")));
         state.pendingAcls().add(Acl.allowAll(AclResource.TOPIC));
         return state;
     }

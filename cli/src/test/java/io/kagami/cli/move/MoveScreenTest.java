@@ -51,7 +51,7 @@ class MoveScreenTest {
                         topic("customers", 3, log(0, 20_000_000, 100, 0), Map.of("cleanup.policy", "compact")),
                         topic("orders", 6, log(50_000_000, 55_000_000, 1, 604_000_000), week),
                         topic("payments", 3, log(0, 1_000_000, 1, 1_000), week)),
-                true,
+                Map.of(),
                 Samples.NOW_MS);
         return new Plan(
                 forecast,
@@ -110,7 +110,8 @@ class MoveScreenTest {
                         3,
                         new Users(
                                 new TreeMap<>(Map.of("orders", List.of(), "payments", List.of("checkout-1"))),
-                                List.of("billing")));
+                                List.of("billing"),
+                                new TreeMap<>()));
             case "receipt" ->
                 screen.end(outcome(
                         State.FINISHED,
@@ -150,6 +151,19 @@ class MoveScreenTest {
         assertThat(err.toString())
                 .containsOnlyOnce("created again")
                 .contains("kagami move --dir ./move --start-over --topics a,b\n");
+    }
+
+    @Test
+    void topicsThatHaveMovedGetTheirReceiptDespiteTheFailureOfAnother() {
+        int code = screen(false, false)
+                .end(outcome(
+                        State.FAILED,
+                        List.of(receipt("orders", 1, 5)),
+                        Finding.Code.SOURCE_CHANGED.of("earlier", "late")));
+
+        assertThat(code).isEqualTo(1);
+        assertThat(out.toString()).contains("orders", "receipt.json");
+        assertThat(err.toString()).contains("earlier", "SOURCE_CHANGED").doesNotContain("orders");
     }
 
     @Test

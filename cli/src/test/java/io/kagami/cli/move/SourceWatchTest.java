@@ -31,6 +31,17 @@ class SourceWatchTest {
     }
 
     @Test
+    void anOpenTransactionHoldsBackTheOffsetsBehindIt() {
+        SourceWatch watched = new SourceWatch();
+        TopicPartition open = new TopicPartition("open", 0);
+        TopicPartition stable = new TopicPartition("stable", 0);
+
+        watched.onEnds(Map.of(open, 10L, stable, 5L), Map.of(open, 4L, stable, 5L), 0, 0);
+
+        assertThat(watched.unstable(List.of("open", "stable"))).isEqualTo(Map.of("open", 6L));
+    }
+
+    @Test
     void oneReadingProvesNothingAndAccusesNobody() {
         read(0);
         assertThat(watch.isIdle(ONLY_A, true)).isFalse();

@@ -9,16 +9,24 @@ import io.kagami.it.support.FullTier;
 import io.kagami.it.support.GroupMember;
 import io.kagami.it.support.SourceKafka;
 import io.kagami.it.support.Sources;
+import io.kagami.protocol.JsonText;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -207,6 +215,73 @@ class MoveOperationsIT {
     }
 
     @Test
+    void aLossAndAMemberOnTheTargetAndALateWriteAffectOnlyTheirTopics() throws Exception {
+        fill(from, "own-late", "own-lossy");
+        MoveRun.commit(from, "own", "own-lossy", 5);
+        MoveRun move = MoveRun.fresh("own");
+        move.begin(from, to, "own-.*").caughtUp();
+        move.run("--finish", "--topics", "own-late").finished();
+        Fill.batches(from, "own-lossy", 1, 5);
+        try (Admin admin = Fill.admin(from)) {
+            Fill.get(admin.deleteRecords(Map.of(new TopicPartition("own-lossy", 0), RecordsToDelete.beforeOffset(-1)))
+                    .all());
+        }
+        Fill.one(from, "own-late", "own-lossy");
+        assertThat(move.run().caughtUp().values("warnings", "code")).contains("RETENTION_GAP");
+        try (GroupMember member = new GroupMember(
+                to, "own", "classic", (consumer, listener) -> consumer.subscribe(List.of("own-lossy"), listener))) {
+            Eventually.within(PATIENCE).until(() -> !member.assigned().isEmpty());
+            assertThat(move.run("--finish", "--timeout", "8s").failed()).contains("HANDOVER_TARGET_GROUPS");
+        }
+
+        MoveRun.Report report = move.run("--finish", "--force");
+
+        assertThat(report.failed()).containsExactly("SOURCE_CHANGED");
+        assertThat(report.values("receipts", "topic")).containsExactly("own-lossy");
+        assertThat(report.values("warnings", "code")).contains("RETENTION_GAP");
+        assertThat(new MoveRun.Report(
+                                0,
+                                (Map<?, ?>) JsonText.read(
+                                        Files.readString(move.dir().resolve("receipt.json"))),
+                                "")
+                        .values("warnings", "code"))
+                .contains("RETENTION_GAP");
+    }
+
+    @Test
+    void aSparseTopicMovesWithFillersThatAreGoneAtTheFinish() {
+        Fill.create(
+                from,
+                "sparse",
+                1,
+                Map.of("cleanup.policy", "compact", "segment.ms", "100", "min.cleanable.dirty.ratio", "0"));
+        try (KafkaProducer<byte[], byte[]> producer = Fill.producer(from, Map.of())) {
+            IntStream.range(0, 300_000)
+                    .forEach(i -> producer.send(new ProducerRecord<>(
+                            "sparse", Fill.bytes("k" + (i % 30_000 == 0 ? i : 1)), Fill.bytes("v"))));
+        }
+        Eventually.within(PATIENCE).until(() -> {
+            writeKey("sparse", Fill.bytes("roll"));
+            return VisibleRecord.read(from, List.of("sparse")).size() < 1_000;
+        });
+        try (Admin admin = Fill.admin(from)) {
+            Fill.get(admin.incrementalAlterConfigs(Map.of(
+                            new ConfigResource(ConfigResource.Type.TOPIC, "sparse"),
+                            List.of(new AlterConfigOp(new ConfigEntry("segment.ms", WEEK), AlterConfigOp.OpType.SET))))
+                    .all());
+        }
+
+        MoveRun.Report report =
+                MoveRun.fresh("sparse").begin(from, to, "sparse", "--finish").finished();
+
+        assertThat(report.values("warnings", "code")).doesNotContain("PUSH_NO_FILLERS");
+        assertThat(Eventually.ends(to, List.of("sparse"))).isEqualTo(Eventually.ends(from, List.of("sparse")));
+        assertThat(VisibleRecord.read(to, List.of("sparse")))
+                .hasSizeLessThan(1_000)
+                .containsAll(VisibleRecord.read(from, List.of("sparse")));
+    }
+
+    @Test
     void aTrialCommitNeedsForceAndALateWriteIsReported() {
         fill(from, "late");
         MoveRun.commit(from, "late", "late", 2);
@@ -219,8 +294,9 @@ class MoveOperationsIT {
         assertThat(MoveRun.committed(to, "late")).isEqualTo(MoveRun.committed(from, "late"));
 
         Fill.one(from, "late");
-        assertThat(move.run("--finish").failed()).containsExactly("SOURCE_CHANGED");
+        assertThat(move.run("--finish", "--force").failed()).containsExactly("SOURCE_CHANGED");
         move.run("--finish", "--force").finished();
+        assertThat(move.run("--finish").finished().values("warnings", "code")).containsExactly("SOURCE_CHANGED");
         move.run("--start-over", "--topics", "late", "--yes", "--finish").finished();
         assertMoved(from, to, "late");
         assertThat(MoveRun.committed(to, "late")).isEqualTo(MoveRun.committed(from, "late"));

@@ -208,11 +208,11 @@ final class PendingStop {
         TopicResults.naming(StatusCode.STOP_MISSED_TOPICS, late).forEach(operation::warn);
     }
 
-    /** Why a drain could never finish, or null. */
     private Notice failoverRefusal() {
         return mirror.isBuffer() ? StatusCode.NOT_ON_BUFFER.of("serve clients after a failover") : null;
     }
 
+    /** Why a drain could never finish, or null. */
     private static Notice drainRefusal(LocalTopic topic, StatusSnapshot statuses) {
         List<String> failed = statuses.of(topic.name()).stream()
                 .filter(part -> part.phase() == Phase.FAILED && part.state().retryAttempt() < 0)

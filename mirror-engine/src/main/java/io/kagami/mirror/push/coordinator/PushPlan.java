@@ -517,8 +517,10 @@ final class PushPlan {
         notices.addAll(cost.notices(local.partitions()));
         if (noFillers != null
                 && peers.mirror().compacted(local.name())
-                && surveys.stream()
-                        .anyMatch(survey -> survey.cost().withFillers().fillers() > 0)) {
+                // A buffer has only the start of each log.
+                && (peers.mirror().isBuffer()
+                        || surveys.stream()
+                                .anyMatch(survey -> survey.cost().withFillers().fillers() > 0))) {
             notices.add(StatusCode.PUSH_NO_FILLERS.of(noFillers));
         }
         cost.overload(roundTripMs).ifPresent(notices::add);

@@ -60,7 +60,7 @@ record TargetCleaner(PushPeers peers) {
                     .version(PrivateApi.DESCRIBE_CLUSTER_MIRRORS.key())
                     .isPresent();
             connection.close();
-            return kagami ? Optional.of("the target is a Kagami") : Optional.empty();
+            return kagami ? Optional.of("the target is a Kagami cluster") : Optional.empty();
         });
     }
 
