@@ -19,9 +19,9 @@ import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
 
 /** Builds one batch of format version 2. Not thread-safe; one batch per builder. */
 public final class BatchBuilder {
-    private static final int CRC_AT = 17;
+    static final int CRC_AT = 17;
     private static final int CRC_FROM = 21;
-    private static final int SEQUENCE_AT = 53;
+    static final int SEQUENCE_AT = 53;
     private static final int FIRST_STEP_BYTES = 512;
 
     private final Compression compression;
@@ -131,10 +131,14 @@ public final class BatchBuilder {
 
     /** The same buffer, whose batch of format version 2 has this sequence now. */
     static ByteBuffer withSequence(ByteBuffer batch, int sequence) {
-        batch.putInt(SEQUENCE_AT, sequence);
+        return batch.putInt(SEQUENCE_AT, sequence).putInt(CRC_AT, checksum(batch, batch.limit()));
+    }
+
+    /** Of the covered bytes below the position. */
+    static int checksum(ByteBuffer batch, int end) {
         CRC32C crc = new CRC32C();
-        crc.update(batch.slice(CRC_FROM, batch.limit() - CRC_FROM));
-        return batch.putInt(CRC_AT, (int) crc.getValue());
+        crc.update(batch.slice(CRC_FROM, end - CRC_FROM));
+        return (int) crc.getValue();
     }
 
     /** The batch with the one control record that ends a producer's transaction. */

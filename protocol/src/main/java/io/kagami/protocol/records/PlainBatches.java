@@ -24,7 +24,8 @@ public final class PlainBatches {
 
     private static final int RETAINED_BYTES_MAX = 2 << 20;
 
-    private ByteBuffer out = ByteBuffer.allocate(BatchRecords.HEADER_BYTES);
+    private ByteBuffer own = ByteBuffer.allocate(BatchRecords.HEADER_BYTES);
+    private ByteBuffer out = own;
     private int count;
     private long baseTimestamp;
     private long maxTimestamp;
@@ -35,32 +36,45 @@ public final class PlainBatches {
     }
 
     /** An upper bound of the uncompressed batch with one more record. */
-    public int sizeWith(ByteBuffer content) {
-        return (count == 0 ? BatchRecords.HEADER_BYTES : out.position()) + RECORD_OVERHEAD_MAX + content.remaining();
+    public int sizeWith(int contentBytes) {
+        return (count == 0 ? BatchRecords.HEADER_BYTES : out.position()) + RECORD_OVERHEAD_MAX + contentBytes;
+    }
+
+    /** Encodes the next batch, which must stay uncompressed, at the start of this buffer. One that outgrows it moves to the heap. */
+    public void encodeInto(ByteBuffer room) {
+        out = room.capacity() < BatchRecords.HEADER_BYTES ? own : room;
     }
 
     /** @param content from {@link RecordCursor#content} */
     public void append(long timestamp, ByteBuffer content) {
+        append(timestamp, content, content.position(), content.remaining());
+    }
+
+    public void append(RecordCursor record) {
+        append(record.timestamp(), record.records(), record.contentAt(), record.contentBytes());
+    }
+
+    private void append(long timestamp, ByteBuffer content, int at, int bytes) {
         if (count == 0) {
             out.clear().position(BatchRecords.HEADER_BYTES);
             baseTimestamp = timestamp;
             maxTimestamp = timestamp;
         }
-        if (sizeWith(content) > out.capacity()) {
-            out = ByteBuffer.allocate(Math.max(sizeWith(content), 2 * out.capacity()))
+        if (sizeWith(bytes) > out.capacity()) {
+            own = ByteBuffer.allocate(Math.max(sizeWith(bytes), 2 * out.position()))
                     .put(out.flip());
+            out = own;
         }
         long delta = timestamp - baseTimestamp;
-        ByteUtils.writeVarint(
-                1 + ByteUtils.sizeOfVarlong(delta) + ByteUtils.sizeOfVarint(count) + content.remaining(), out);
+        ByteUtils.writeVarint(1 + ByteUtils.sizeOfVarlong(delta) + ByteUtils.sizeOfVarint(count) + bytes, out);
         out.put((byte) 0);
         ByteUtils.writeVarlong(delta, out);
         ByteUtils.writeVarint(count++, out);
-        out.put(content.duplicate());
+        out.put(out.position(), content, at, bytes).position(out.position() + bytes);
         maxTimestamp = Math.max(maxTimestamp, timestamp);
     }
 
-    /** Ends the batch, which is valid until the next append. It has no checksum before {@link #stamp}. */
+    /** Ends the batch, which is valid until the next append. */
     public ByteBuffer build(Codec codec) {
         ByteBuffer batch = codec == Codec.NONE ? out.slice(0, out.position()) : compressed(codec);
         batch.duplicate()
@@ -75,10 +89,12 @@ public final class PlainBatches {
                 .putLong(maxTimestamp)
                 .putInt(BatchRecords.COUNT_AT, count);
         count = 0;
-        if (out.capacity() > RETAINED_BYTES_MAX) {
-            out = ByteBuffer.allocate(BatchRecords.HEADER_BYTES);
+        if (own.capacity() > RETAINED_BYTES_MAX) {
+            own = ByteBuffer.allocate(BatchRecords.HEADER_BYTES);
         }
-        return batch;
+        out = own;
+        return withProducer(batch, RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_EPOCH, RecordBatch.NO_SEQUENCE)
+                .putInt(BatchBuilder.CRC_AT, BatchBuilder.checksum(batch, batch.limit()));
     }
 
     private ByteBuffer compressed(Codec codec) {
@@ -86,7 +102,10 @@ public final class PlainBatches {
                 BatchRecords.HEADER_BYTES + Math.min(RETAINED_BYTES_MAX, out.position() / 2));
         bytes.position(BatchRecords.HEADER_BYTES);
         try (OutputStream stream = codec.compression().wrapForOutput(bytes, RecordBatch.MAGIC_VALUE_V2)) {
-            stream.write(out.array(), BatchRecords.HEADER_BYTES, out.position() - BatchRecords.HEADER_BYTES);
+            stream.write(
+                    out.array(),
+                    out.arrayOffset() + BatchRecords.HEADER_BYTES,
+                    out.position() - BatchRecords.HEADER_BYTES);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -98,6 +117,25 @@ public final class PlainBatches {
         return withOrigin(batch.putLong(0, 0), -1, producerId, producerEpoch, sequence);
     }
 
+    /** As {@link #stamp}, for a batch whose checksum is right. It reads only the header, so damage since that check stays detectable. */
+    public static ByteBuffer stampIntact(ByteBuffer batch, long producerId, short producerEpoch, int sequence) {
+        int before = BatchBuilder.checksum(batch, BatchRecords.HEADER_BYTES);
+        withProducer(batch.putLong(0, 0).putInt(LEADER_EPOCH_AT, -1), producerId, producerEpoch, sequence);
+        int after = BatchBuilder.checksum(batch, BatchRecords.HEADER_BYTES);
+        return batch.putInt(
+                BatchBuilder.CRC_AT,
+                ChecksumUpdate.of(
+                        batch.getInt(BatchBuilder.CRC_AT), before, after, batch.limit() - BatchRecords.HEADER_BYTES));
+    }
+
+    /** Leaves the checksum as it is. */
+    private static ByteBuffer withProducer(ByteBuffer batch, long producerId, short producerEpoch, int sequence) {
+        return batch.putShort(ATTRIBUTES_AT, (short) (batch.getShort(ATTRIBUTES_AT) & ~TRANSACTIONAL))
+                .putLong(PRODUCER_ID_AT, producerId)
+                .putShort(PRODUCER_EPOCH_AT, producerEpoch)
+                .putInt(BatchBuilder.SEQUENCE_AT, sequence);
+    }
+
     /** Makes a built batch one without a producer ID, whose otherwise unused producer epoch and sequence carry these values. */
     public static ByteBuffer tag(ByteBuffer batch, short tag, int value) {
         return withOrigin(batch, -1, RecordBatch.NO_PRODUCER_ID, tag, value);
@@ -105,10 +143,8 @@ public final class PlainBatches {
 
     static ByteBuffer withOrigin(
             ByteBuffer batch, int leaderEpoch, long producerId, short producerEpoch, int sequence) {
-        batch.putInt(LEADER_EPOCH_AT, leaderEpoch)
-                .putLong(PRODUCER_ID_AT, producerId)
-                .putShort(PRODUCER_EPOCH_AT, producerEpoch);
-        return withoutTransaction(batch, sequence);
+        withProducer(batch.putInt(LEADER_EPOCH_AT, leaderEpoch), producerId, producerEpoch, sequence);
+        return BatchBuilder.withSequence(batch, sequence);
     }
 
     /** A copy of a committed batch for a salvage file, which is visible without its transaction's marker. */

@@ -15,12 +15,16 @@ public final class RecordCursor {
     private final BatchView batch;
     private final ByteBuffer in;
     private final long baseOffset;
+    private final long lastOffset;
     private final long baseTimestamp;
     private final boolean appendTime;
     private int left;
     private long offset = -1;
     private long timestamp;
     private int contentAt;
+
+    /** Moved over the content of each record that is compared. Null until then. */
+    private ByteBuffer compared;
 
     /** @throws MalformedRecords if the batch cannot be decompressed */
     public RecordCursor(BatchView batch, int inflatedBytesMax) {
@@ -30,6 +34,7 @@ public final class RecordCursor {
                 ? Inflater.inflateExactly(this.batch, payload(bytes), inflatedBytesMax)
                 : Inflater.inflate(this.batch, payload(bytes), inflatedBytesMax);
         this.baseOffset = this.batch.baseOffset();
+        this.lastOffset = this.batch.lastOffset();
         this.baseTimestamp = bytes.getLong(BatchRecords.BASE_TIMESTAMP_AT);
         this.appendTime = this.batch.logAppendTime();
         this.left = bytes.getInt(BatchRecords.COUNT_AT);
@@ -81,7 +86,7 @@ public final class RecordCursor {
             in.get(); // attributes
             long created = baseTimestamp + ByteUtils.readVarlong(in);
             long next = baseOffset + ByteUtils.readVarint(in);
-            if (next <= offset || next < baseOffset || next > batch.lastOffset() || end < in.position()) {
+            if (next <= offset || next < baseOffset || next > lastOffset || end < in.position()) {
                 throw new MalformedRecords(batch + " has an invalid record at offset " + next);
             }
             offset = next;
@@ -105,13 +110,37 @@ public final class RecordCursor {
 
     /** A view of the encoded key, value and headers. */
     public ByteBuffer content() {
-        return in.slice(contentAt, in.position() - contentAt);
+        return in.slice(contentAt, contentBytes());
+    }
+
+    public int contentBytes() {
+        return in.position() - contentAt;
+    }
+
+    ByteBuffer records() {
+        return in;
+    }
+
+    int contentAt() {
+        return contentAt;
+    }
+
+    /** Whether both are on a record with the same timestamp and content. It allocates nothing for each record. */
+    public boolean hasSameRecord(RecordCursor other) {
+        return timestamp == other.timestamp && comparedContent().equals(other.comparedContent());
+    }
+
+    private ByteBuffer comparedContent() {
+        if (compared == null) {
+            compared = in.duplicate();
+        }
+        return compared.limit(in.position()).position(contentAt);
     }
 
     /** Whether the {@link #content} begins with the remaining bytes of the prefix. It allocates nothing. */
     public boolean contentStartsWith(ByteBuffer prefix) {
         int length = prefix.remaining();
-        if (in.position() - contentAt < length) {
+        if (contentBytes() < length) {
             return false;
         }
         int equal = 0;

@@ -230,14 +230,17 @@ final class ChunkEncoder {
                     if (fills && !mergeFillers(record, codec)) {
                         return;
                     }
-                    ByteBuffer content = record.content();
-                    if (record.offset() > offset + merged.count() || merged.sizeWith(content) > batchBytes) {
+                    if (record.offset() > offset + merged.count()
+                            || merged.sizeWith(record.contentBytes()) > batchBytes) {
                         endBatch(codec);
                         if (!skipTo(record.offset())) {
                             return;
                         }
                     }
-                    merged.append(record.timestamp(), content);
+                    if (merged.count() == 0 && codec == Codec.NONE && slab != null) {
+                        merged.encodeInto(slab.slice());
+                    }
+                    merged.append(record);
                 }
             }
         }
@@ -248,7 +251,7 @@ final class ChunkEncoder {
     private boolean mergeFillers(RecordCursor next, Codec codec) {
         long gap = next.offset() - offset - merged.count();
         for (long left = gap < LONG_GAP_OFFSETS ? gap : 0; left > 0; left--) {
-            if (merged.sizeWith(FillerRecords.CONTENT) > batchBytes) {
+            if (merged.sizeWith(FillerRecords.CONTENT.remaining()) > batchBytes) {
                 endBatch(codec);
                 if (requests >= REQUESTS_MAX) {
                     return false;
@@ -272,13 +275,23 @@ final class ChunkEncoder {
 
     private void endBatch(Codec codec) {
         if (merged.count() > 0) {
-            add(merged.build(codec));
+            ByteBuffer batch = merged.build(codec);
+            if (batch.isDirect()) {
+                slab.position(slab.position() + batch.remaining());
+                addOwn(batch);
+            } else {
+                add(batch);
+            }
         }
     }
 
     private void add(ByteBuffer batch) {
+        addOwn(copy(batch));
+    }
+
+    private void addOwn(ByteBuffer batch) {
         int count = BatchHeader.recordCount(batch, 0);
-        writes.add(new Write(Write.Kind.RECORDS, offset, count, copy(batch), mergedFillers));
+        writes.add(new Write(Write.Kind.RECORDS, offset, count, batch, mergedFillers));
         mergedFillers = 0;
         offset += count;
         requests += 1 + (fills ? batch.remaining() / FILLED_REQUEST_BYTES : 0);

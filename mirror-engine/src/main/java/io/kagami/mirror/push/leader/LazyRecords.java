@@ -61,7 +61,17 @@ final class LazyRecords {
             same = other.batch;
             return true;
         }
-        return record().timestamp() == other.record().timestamp()
-                && record().content().equals(other.record().content());
+        return record().hasSameRecord(other.record());
+    }
+
+    /** After both have matched, moves them over the records below the offset that are known to match too. Returns their number. */
+    long skipSame(LazyRecords other, long endOffset) {
+        if (cursor != null || other.cursor != null || !other.batch.equals(same) || offset() != other.offset()) {
+            return 0;
+        }
+        int skipped = (int) (Math.min(batch.lastOffset(), endOffset - 1) - offset());
+        steps += skipped;
+        other.steps += skipped;
+        return skipped;
     }
 }

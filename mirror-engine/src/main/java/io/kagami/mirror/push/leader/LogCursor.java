@@ -50,6 +50,14 @@ final class LogCursor {
         return isRecord() && record.matches(other.record);
     }
 
+    /** After {@link #hasRecord}, skips the following records of both batches if their payloads are equal. Returns their number. */
+    long skipSame(LogCursor other) {
+        long skipped = record.skipSame(other.record, Math.min(to, other.to));
+        offset += skipped;
+        other.offset += skipped;
+        return skipped;
+    }
+
     RecordCursor record() {
         return record.record();
     }

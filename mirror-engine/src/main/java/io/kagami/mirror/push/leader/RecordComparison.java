@@ -198,8 +198,10 @@ final class RecordComparison {
         }
         targetRecords++;
         if (ours != null && ours.hasRecord(theirs)) {
-            equal++;
-            equalEnd = offset + 1;
+            long skipped = ours.skipSame(theirs);
+            targetRecords += skipped;
+            equal += 1 + skipped;
+            equalEnd = theirs.offset() + 1;
         } else if (FillerRecords.isFiller(theirs.record())) {
             if (!pushed || !rules.known().fillers().pending()) {
                 differ(offset, "the target has a filler that this push would not remove");

@@ -147,7 +147,7 @@ record TailAppend(PushContext context, MirrorPartition id, Append request) {
         long last = -1;
         while (batch.next() && batch.offset() < toOffset) {
             if (batch.offset() >= request.range().fromOffset()) {
-                plain.append(batch.record().timestamp(), batch.record().content());
+                plain.append(batch.record());
                 last = batch.offset();
             }
         }

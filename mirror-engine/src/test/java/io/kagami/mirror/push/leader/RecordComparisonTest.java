@@ -11,6 +11,7 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -89,6 +90,26 @@ class RecordComparisonTest {
                                 ? "equal"
                                 : difference.code() + " " + difference.values().get("offset"))
                 .isEqualTo(expected);
+    }
+
+    /** Equal payloads are not compared record by record. */
+    @ParameterizedTest
+    @CsvSource({"0, 10, 10", "3, 7, 4", "9, 20, 1"})
+    void onlyTheRecordsOfAnEqualBatchThatAreInTheRangeCount(long from, long to, long expected) {
+        BatchBuilder builder = new BatchBuilder(Codec.ZSTD).producer(PUSH, (short) 0, 0);
+        IntStream.range(0, 10).forEach(record -> builder.append(5, null, new byte[] {(byte) record}));
+        Batches batches = Batches.of(builder.build(), next -> List.of(), 10);
+        PushProgress known = new PushProgress(
+                new PushProgress.Origin(0, 0, 0), new PushProgress.Compaction(0, 0, 0), 0, 10, 0, 0, null);
+
+        RecordComparison.Result result = new RecordComparison(
+                        new RecordComparison.Rules(PUSH, 0, true, 0, known, Long.MAX_VALUE),
+                        new RecordComparison.Local(0, 10, -1, 0, offset -> 0, offset -> batches))
+                .run(batches, from, to);
+
+        assertThat(result.difference()).isNull();
+        assertThat(List.of(result.equal(), result.targetRecords())).containsOnly(expected);
+        assertThat(result.equalEnd()).isEqualTo(from + expected);
     }
 
     /** A late copy of the first record looks like a record that only this replica has compacted. */
