@@ -25,6 +25,9 @@ public record LogOptions(
         Compaction compaction,
         Flush flush,
         Tiering tiering) {
+    /** A buffer frees its space by whole segments. */
+    private static final int BUFFER_SEGMENT_BYTES = 16 << 20;
+
     /** Never deletes, never compacts, leaves forcing to the operating system. */
     public static final LogOptions DEFAULT = new LogOptions(1 << 30, 7L * 24 * 3600 * 1000, 4096, 10 * 1024 * 1024);
 
@@ -187,7 +190,7 @@ public record LogOptions(
     /** For records that are soon read and dropped: only a raised log start offset removes them, and it frees their space at once. */
     public LogOptions asBuffer() {
         return new LogOptions(
-                        DEFAULT.segmentBytes, DEFAULT.segmentMs, DEFAULT.indexIntervalBytes, DEFAULT.indexBytesMax)
+                        BUFFER_SEGMENT_BYTES, DEFAULT.segmentMs, DEFAULT.indexIntervalBytes, DEFAULT.indexBytesMax)
                 .with(producerExpiryMs, Retention.OF_BUFFER, Compaction.NONE, Flush.BY_SYSTEM, Tiering.NONE);
     }
 

@@ -64,6 +64,7 @@ final class PartitionPush {
     private long fenceMs = Long.MIN_VALUE;
     private long retryAtMs = Long.MIN_VALUE;
     private long compareUntilMs = Long.MIN_VALUE;
+    private long comparedAtMs;
     private long collidedAt = -1;
     private int retries;
     private long rounds;
@@ -154,7 +155,7 @@ final class PartitionPush {
         if (store.stored().owner() == PushProgress.NO_OWNER) {
             inheritedFenceMs = Long.MIN_VALUE;
         }
-        if (isCurrent() && drops.areDue(compared)) {
+        if (isCurrent() && drops.areDue(compared, compared >= confirmed && (writer == null || writer.hasCaughtUp()))) {
             drops.drop(compared);
         }
         if (writer != null && !writes) {
@@ -325,7 +326,8 @@ final class PartitionPush {
         retries = 0;
         retrying = null;
         lag.onConfirmed(write);
-        if (drops.onConfirmed(write)
+        drops.onConfirmed(write);
+        if ((!comparing && isComparisonDue())
                 || loop.elapsedMs() < compareUntilMs
                 || !store.stored().fillers().isSettled()) {
             loop.post(this::advance);
@@ -382,12 +384,22 @@ final class PartitionPush {
         compared = Math.max(compared, Math.min(confirmed, firstOffset()));
         if (!comparing
                 && compared < confirmed
-                && (context.mirror().isBuffer() || push.hasFillers() || loop.elapsedMs() < compareUntilMs)
+                && (isComparisonDue() || push.hasFillers() || loop.elapsedMs() < compareUntilMs)
                 && loop.elapsedMs() >= retryAtMs) {
             comparing = true;
+            comparedAtMs = loop.elapsedMs();
             then(compare(compared, confirmed, LogComparer.FETCH_BYTES)
+                    .thenAccept(result -> drops.onCompared(result.bytes()))
                     .whenComplete((result, cause) -> comparing = false));
         }
+    }
+
+    /** A buffer compares all that it pushes. */
+    private boolean isComparisonDue() {
+        return context.mirror().isBuffer()
+                && (drops.isComparisonDue()
+                        || (writer.hasCaughtUp() && context.mirror().buffer().isWaiting(id))
+                        || loop.elapsedMs() - comparedAtMs >= PushLeader.TICK_MS / 2);
     }
 
     /** The first offset that the target gets, or 0 if it is unknown. */

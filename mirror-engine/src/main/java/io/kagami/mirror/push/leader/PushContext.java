@@ -25,6 +25,8 @@ final class PushContext {
     /** A broker handles one request of a connection at a time, and its socket buffer limits each connection on a long link. */
     private static final int CONNECTIONS_PER_BROKER = 8;
 
+    private static final int SHARED_CONNECTIONS = 2;
+
     private record Slot(int broker, int number) {}
 
     private final LeaderContext mirror;
@@ -137,9 +139,14 @@ final class PushContext {
         closing = true;
     }
 
-    /** Hands out a broker's connections in turn. */
-    PushConnection connection(int broker) {
-        int number = lastSlots.merge(broker, 1, (last, one) -> (last + one) % CONNECTIONS_PER_BROKER);
+    /**
+     * Hands out a broker's connections in turn.
+     *
+     * @param shared limits the choice to a few, on which the writes of several partitions share a request
+     */
+    PushConnection connection(int broker, boolean shared) {
+        int turn = lastSlots.merge(broker, 1, (last, one) -> (last + one) % CONNECTIONS_PER_BROKER);
+        int number = shared ? turn % SHARED_CONNECTIONS : turn;
         return connections.compute(
                 new Slot(broker, number),
                 (slot, open) -> open == null || open.isClosed() ? new PushConnection(this, broker) : open);

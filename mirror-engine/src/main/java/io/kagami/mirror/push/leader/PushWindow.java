@@ -3,6 +3,7 @@ package io.kagami.mirror.push.leader;
 import io.kagami.log.NotLocalException;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.copy.fetch.FlightBudget;
+import io.kagami.mirror.copy.fetch.core.LinkWindow;
 import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.push.leader.ChunkEncoder.Chunk;
@@ -11,9 +12,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentLinkedDeque;
 
 /**
  * Bounds the bytes that a mirror's pushes have read and the target has not acknowledged, and applies the throttles. Partitions read in turn.
@@ -41,8 +41,8 @@ final class PushWindow {
     private final Deque<Turn> turns = new ArrayDeque<>();
     private final Deque<ChunkEncoder> encoders = new ArrayDeque<>();
 
-    /** Reader threads take from it. */
-    private final Queue<ByteBuffer> slabs = new ConcurrentLinkedQueue<>();
+    /** Reader threads take from it. The last one that was used is the most likely to be cached. */
+    private final Deque<ByteBuffer> slabs = new ConcurrentLinkedDeque<>();
 
     private MirrorExecutor.Cancel timer = () -> {};
     private long limit = BYTES_INITIAL;
@@ -144,9 +144,14 @@ final class PushWindow {
     void release(Chunk chunk) {
         held -= weight(chunk);
         if (chunk.slab() != null) {
-            slabs.add(chunk.slab());
+            slabs.push(chunk.slab());
         }
         admit();
+    }
+
+    /** False until a request has shown it. */
+    boolean isShortLink() {
+        return roundTripMs < LinkWindow.LONG_LINK_MS;
     }
 
     /** A request has ended, with or without a response. */

@@ -60,6 +60,7 @@ final class PushWriter {
     private final Deque<Write> queued = new ArrayDeque<>();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private PushConnection connection;
+    private boolean sharesConnection;
 
     /** Null unless a read is running. */
     private CompletableFuture<Chunk> reading;
@@ -132,14 +133,21 @@ final class PushWriter {
         return !stopped && inFlight == 0;
     }
 
+    /** Whether it waits for the log to grow. */
+    boolean hasCaughtUp() {
+        return inFlight == 0 && cancelWait != null;
+    }
+
     /** Reads and sends what is possible now. */
     void pump() {
         if (stopped) {
             return;
         }
         if (canSend()) {
-            if (connection == null || (connection.isClosed() && inFlight == 0)) {
-                connection = context.connection(broker);
+            boolean shares = queued.peek().isSmall() && context.window().isShortLink();
+            if (connection == null || (inFlight == 0 && (connection.isClosed() || shares != sharesConnection))) {
+                connection = context.connection(broker, shares);
+                sharesConnection = shares;
             }
             connection.offer(this);
         }
@@ -254,7 +262,7 @@ final class PushWriter {
         forgottenAtMs = Math.min(nowMs, timestamp) + target().producerExpiryMs() / 2;
         inFlight++;
         if (!write.isMarkers()) {
-            PlainBatches.stamp(write.batch(), target().producerId(), producerEpoch, sequence);
+            PlainBatches.stampIntact(write.batch(), target().producerId(), producerEpoch, sequence);
             sequence = (int) ((sequence + write.count()) & Integer.MAX_VALUE);
         } else if (write.count() > markersMax) {
             queued.addFirst(Write.markers(write.kind(), write.offset() + markersMax, write.endOffset()));

@@ -12,6 +12,9 @@ import java.nio.ByteBuffer;
 record Write(Kind kind, long offset, long count, ByteBuffer batch, int fillers) {
     static final int MARKERS_PER_REQUEST = 1_000;
 
+    private static final int SMALL_BYTES = 64 << 10;
+    private static final int SMALL_MARKERS = 20;
+
     enum Kind {
         RECORDS,
         /** Empty records below the log start offset, which are deleted afterwards. */
@@ -29,6 +32,13 @@ record Write(Kind kind, long offset, long count, ByteBuffer batch, int fillers) 
 
     static Write markers(Kind kind, long offset, long endOffset) {
         return new Write(kind, offset, endOffset - offset, null, 0);
+    }
+
+    /** Whether a request of its own costs both sides about as much as the write itself. */
+    boolean isSmall() {
+        return isMarkers()
+                ? count <= SMALL_MARKERS
+                : kind == Kind.RECORDS && fillers == 0 && sizeInBytes() <= SMALL_BYTES;
     }
 
     long requests() {
