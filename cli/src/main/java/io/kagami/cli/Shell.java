@@ -61,10 +61,12 @@ public final class Shell implements Callable<Integer> {
         Transports.setMachineId();
         Screen screen = Screen.ofProcess();
         ExitHint.install();
-        int code = commandLine(screen, Clusters.overNetty().withEnvironment(System.getenv()), args)
+        Clusters clusters = Clusters.overNetty();
+        int code = commandLine(screen, clusters.withEnvironment(System.getenv()), args)
                 .execute(args);
         screen.out().flush();
         screen.err().flush();
+        clusters.shutDown();
         System.exit(code);
     }
 

@@ -6,6 +6,7 @@ import io.kagami.protocol.client.ClusterClient;
 import io.kagami.protocol.client.NettyClusterClient;
 import io.netty.channel.EventLoopGroup;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /** Makes clients of clusters; tests put clusters of their own here. */
 @FunctionalInterface
@@ -16,6 +17,9 @@ public interface Clusters {
     default Map<String, String> environment() {
         return Map.of();
     }
+
+    /** Call it before the process ends, because the JVM waits 300 ms for a thread that is in a system call. */
+    default void shutDown() {}
 
     default Clusters withEnvironment(Map<String, String> variables) {
         return new Clusters() {
@@ -31,7 +35,7 @@ public interface Clusters {
         };
     }
 
-    /** All clients share one event loop, which the first of them starts. Its thread is a daemon and ends with the process. */
+    /** All clients share one event loop, which the first of them starts. Its thread is a daemon. */
     static Clusters overNetty() {
         return new Clusters() {
             private EventLoopGroup group;
@@ -42,6 +46,13 @@ public interface Clusters {
                     group = Transports.newGroup(1, "cli");
                 }
                 return new NettyClusterClient(options, group);
+            }
+
+            @Override
+            public synchronized void shutDown() {
+                if (group != null) {
+                    group.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+                }
             }
         };
     }

@@ -27,7 +27,9 @@ import java.util.stream.Stream;
 
 /** Follows the copy until it has caught up, and then until the applications have stopped and the topics are finished. */
 final class Copy {
-    private static final long TICK_MS = 100;
+    private static final long TICK_MS = 50;
+
+    private static final long TICK_MS_MAX = 500;
 
     /** A failure counts once it has outlasted a retry by this long. */
     private static final long RETRY_MS = 2_000;
@@ -49,6 +51,9 @@ final class Copy {
     private Progress progress;
     private Plan plan;
     private boolean finishing;
+
+    /** Of the copy, or -1 if it is unknown. */
+    private long remainingMs = -1;
 
     /** Completes when the operator has asked to finish. Null until the prompt. */
     private CompletableFuture<Boolean> reply;
@@ -101,8 +106,16 @@ final class Copy {
             if (outcome.isPresent()) {
                 return outcome.get();
             }
-            Pauses.pause(Math.max(TICK_MS, Math.min(500, (Pauses.nowMs() - beganMs) * PAUSE_PER_READING)));
+            Pauses.pause(finish.hasJustDrained() ? 0 : pauseMs(Pauses.nowMs() - beganMs));
         }
+    }
+
+    /** The rounds are frequent only when the end of the copy is near. */
+    private long pauseMs(long roundMs) {
+        long wantedMs = Math.max(
+                roundMs * PAUSE_PER_READING,
+                remainingMs > 0 || (remainingMs == 0 && finishing) ? remainingMs / 2 : TICK_MS_MAX / 2);
+        return Math.max(TICK_MS, Math.min(TICK_MS_MAX, wantedMs));
     }
 
     /** The source's idle time then overlaps the start of the node. A failure shows again in the first round. */
@@ -138,6 +151,7 @@ final class Copy {
         Map<String, Relay.Topic> topics = admit(open);
         Progress.Reading reading =
                 progress.update(topics, source.watch().stableEnds(open), this::bytesPerOffset, Pauses.nowMs());
+        remainingMs = reading.remainingMs();
         retryOnce(topics);
         List<Finding> failures = failures(topics);
         Set<String> failed = failures.stream().map(Finding::topic).collect(Collectors.toSet());

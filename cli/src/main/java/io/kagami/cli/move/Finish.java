@@ -57,6 +57,8 @@ final class Finish {
     /** As they were before the last successful drain, or null. */
     private Positions drained;
 
+    private boolean justDrained;
+
     /** The topics that this command has handed over. */
     private final Set<String> own = new HashSet<>();
 
@@ -74,6 +76,7 @@ final class Finish {
             List<Finding> failures =
                     Finding.failures(move.relay().drain(topics, Math.min(DRAIN_MS, timeoutMs)), topics);
             drained = failures.isEmpty() ? before : null;
+            justDrained = failures.isEmpty();
             return Attempt.later(failures);
         }
         if (!source.watch().isIdle(topics, !force)) {
@@ -107,6 +110,13 @@ final class Finish {
                 .filter(failure -> TEMPORARY.stream().noneMatch(failure::is))
                 .toList();
         return lasting.isEmpty() ? Attempt.later(failures) : new Attempt(false, true, lasting);
+    }
+
+    /** True once after each drain, when the next attempt need not wait. */
+    boolean hasJustDrained() {
+        boolean just = justDrained;
+        justDrained = false;
+        return just;
     }
 
     /** The target refuses offsets for a group that has members. */

@@ -53,6 +53,11 @@ public record EngineOptions(
         return bufferBytes == 0 ? inFlightBytesMax : Math.min(inFlightBytesMax, Math.max(1 << 16, bufferBytes / 4));
     }
 
+    /** A pause between two steps. The applications of a move wait for each step, and its buffer has no other work or nodes to spare. */
+    public long pauseMs(long usualMs) {
+        return bufferBytes == 0 ? usualMs : usualMs / 10;
+    }
+
     /** These options, with the dynamic ones taken from {@code live}. */
     public EngineOptions with(EngineOptions live) {
         return new EngineOptions(

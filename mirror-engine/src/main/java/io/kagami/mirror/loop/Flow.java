@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  * silently with its executor. Used on that loop only.
  */
 public record Flow(MirrorExecutor loop) {
-    private static final long RETRY_MS = 500;
+    public static final long RETRY_MS = 500;
 
     /** Takes the stage's outcome to a later task of the loop. */
     public <T> CompletableFuture<T> on(CompletionStage<T> stage) {

@@ -135,7 +135,8 @@ public final class SourceCluster {
         this.offsets = new OffsetLookup(mirror, this);
         this.mirrors = new SourceMirrors(mirror, this);
         this.identity = new SourceIdentity(mirror, this);
-        this.lookups = Batcher.paced(mirror.executor(), () -> SHARED_METADATA_INTERVAL_MS, this::lookUp);
+        this.lookups = Batcher.paced(
+                mirror.executor(), () -> mirror.options().pauseMs(SHARED_METADATA_INTERVAL_MS), this::lookUp);
         this.onWrongCluster = onWrongCluster;
     }
 

@@ -60,8 +60,6 @@ record PushPeers(
         RejoinGate rejoin) {
     private static final long POLL_MS = 200;
 
-    private static final long BUFFER_POLL_MS = 20;
-
     /** How long a step of a command is retried. It covers an election on either cluster. */
     static final long RETRY_MS = 20_000;
 
@@ -76,9 +74,8 @@ record PushPeers(
         return client.flow();
     }
 
-    /** The applications of a move wait for each step, and its buffer has no other nodes to ask. */
     long pollMs() {
-        return mirror.isBuffer() ? BUFFER_POLL_MS : POLL_MS;
+        return mirror.options().pauseMs(POLL_MS);
     }
 
     TargetTopics topics() {

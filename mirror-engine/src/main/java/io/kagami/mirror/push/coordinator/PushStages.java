@@ -45,8 +45,6 @@ final class PushStages {
     /** A broker describes a new config slightly before its logs use it. */
     private static final long CONFIG_DELAY_MS = 1_000;
 
-    private static final long BUFFER_CONFIG_DELAY_MS = 150;
-
     private final PushPeers peers;
     private final Supplier<List<String>> changedTopics;
     private final Flow.Gate steps;
@@ -255,7 +253,7 @@ final class PushStages {
                                         .forPush(peers.localConfigs(topic.name()))
                                         .keySet(),
                                 TargetConfigs.ALTERING_RECORDS));
-        return peers.mirror().isBuffer() && harmless ? BUFFER_CONFIG_DELAY_MS : CONFIG_DELAY_MS;
+        return harmless ? peers.mirror().options().pauseMs(CONFIG_DELAY_MS) : CONFIG_DELAY_MS;
     }
 
     /** Completes when every broker has the configs. */

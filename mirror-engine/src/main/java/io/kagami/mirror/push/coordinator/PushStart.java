@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.peer.PushCalls;
@@ -374,8 +375,6 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
     }
 
     private <T> CompletableFuture<T> retry(Supplier<CompletableFuture<T>> step) {
-        return peers.mirror().isBuffer()
-                ? peers.flow().retry(PushPeers.RETRY_MS, peers.pollMs(), step)
-                : peers.flow().retry(PushPeers.RETRY_MS, step);
+        return peers.flow().retry(PushPeers.RETRY_MS, peers.mirror().options().pauseMs(Flow.RETRY_MS), step);
     }
 }
