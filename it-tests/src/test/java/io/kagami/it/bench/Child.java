@@ -2,6 +2,7 @@ package io.kagami.it.bench;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,6 +37,17 @@ final class Child implements AutoCloseable {
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
         builder.environment().putAll(environment);
         return new Child(name, log, builder.start());
+    }
+
+    /** Copies one class into a directory for another JVM's class path, and returns that directory. */
+    static Path copyClass(Class<?> type, Path classes) throws IOException {
+        String resource = type.getName().replace('.', '/') + ".class";
+        Path copy = classes.resolve(resource);
+        Files.createDirectories(copy.getParent());
+        try (InputStream in = type.getResourceAsStream("/" + resource)) {
+            Files.copy(in, copy);
+        }
+        return classes;
     }
 
     long pid() {

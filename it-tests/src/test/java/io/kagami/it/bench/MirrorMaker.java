@@ -77,14 +77,8 @@ public final class MirrorMaker implements AutoCloseable {
     /** Starts a {@link MirrorMakerHost}, which copies nothing until it is asked to. */
     static MirrorMaker host(Path dir, String source, String destination, String topics, Map<String, String> more)
             throws IOException {
-        String main = MirrorMakerHost.class.getName();
-        String resource = main.replace('.', '/') + ".class";
-        Path copy = Directories.fresh(dir).resolve(CLASSES).resolve(resource);
-        Files.createDirectories(copy.getParent());
-        try (InputStream in = MirrorMakerHost.class.getResourceAsStream("/" + resource)) {
-            Files.copy(in, copy);
-        }
-        return launch(dir, main, source, destination, topics, more);
+        Child.copyClass(MirrorMakerHost.class, Directories.fresh(dir).resolve(CLASSES));
+        return launch(dir, MirrorMakerHost.class.getName(), source, destination, topics, more);
     }
 
     private static MirrorMaker launch(

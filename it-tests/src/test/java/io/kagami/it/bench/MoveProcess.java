@@ -23,8 +23,9 @@ record MoveProcess(Lab lab, ForkedKafka target, String topic, int partitions) {
      *
      * @param whole from the start of its process to its end
      * @param copy from the first record in its buffer to its end
+     * @param launched the Java command that the launcher has made
      */
-    record Use(Cost whole, Cost copy, double peakMiB) {}
+    record Use(Cost whole, Cost copy, double peakMiB, List<String> launched) {}
 
     /** Removes what an earlier move has left. */
     static MoveProcess fresh(Lab lab, String topic, int partitions) throws Exception {
@@ -62,20 +63,25 @@ record MoveProcess(Lab lab, ForkedKafka target, String topic, int partitions) {
                 command,
                 KagamiServer.profiling(lab.options(), label),
                 lab.dir("move").resolve("output.log"))) {
-            Path first = lab.dir("move").resolve("state/buffer/" + topic + "-0/00000000000000000000.log");
-            Path state = lab.dir("move").resolve("state/move.json");
-            Wait.until(
-                    "the move has fetched a record",
-                    PATIENCE,
-                    Duration.ofMillis(5),
-                    () -> first.toFile().length() > 0 || Files.exists(state) || !child.isAlive());
+            awaitFirstRecord(child);
+            List<String> launched = child.isAlive() ? ProcessUse.commandLine(child.pid()) : List.of();
             Cost start = child.isAlive()
                     ? new Cost(Wait.secondsSince(began), ProcessUse.cpuSeconds(child.pid()))
                     : new Cost(0, 0);
             double peakMiB = child.awaitExit(exitCode, PATIENCE);
             Cost whole = new Cost(Wait.secondsSince(began), ProcessUse.endedChildrenCpuSeconds() - cpuBefore);
-            return new Use(whole, whole.minus(start), peakMiB);
+            return new Use(whole, whole.minus(start), peakMiB, launched);
         }
+    }
+
+    void awaitFirstRecord(Child child) {
+        Path first = lab.dir("move").resolve("state/buffer/" + topic + "-0/00000000000000000000.log");
+        Path state = lab.dir("move").resolve("state/move.json");
+        Wait.until(
+                "the move has fetched a record",
+                PATIENCE,
+                Duration.ofMillis(5),
+                () -> first.toFile().length() > 0 || Files.exists(state) || !child.isAlive());
     }
 
     /** Fails unless the target has this many offsets, and then deletes them. */

@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How fast a filled topic gets from one Kafka to another. Both clocks start with the first copied record. A move's runs until the
- * command has compared, handed over and ended, in a new JVM; MirrorMaker's until its warm worker has written the last record.
+ * How fast a filled topic gets from one Kafka to another, with both JVMs warm. Both clocks start with the first copied record. A move's runs
+ * until the command has compared, handed over and ended; MirrorMaker's until it has written the last record. The cold figures and the RSS are
+ * those of a new process.
  */
 record MoveRow(String codec) implements Row {
     static final MoveRow NONE = new MoveRow("none");
@@ -45,7 +46,11 @@ record MoveRow(String codec) implements Row {
             move(topic, records, "warm-up", lab);
         }
         if (system.equals(Systems.KAGAMI)) {
-            return move(topic, records, name() + "-" + run, lab);
+            MoveProcess.Use cold = move(topic, records, name() + "-" + run, lab);
+            MoveProcess.Cost warm = lab.keep(
+                            "warm-move", WarmMove.class, () -> new WarmMove(lab.dir("warm-move"), cold.launched()))
+                    .measure(lab, topic, records);
+            return figures(warm, cold, records, (double) records * lab.options().recordBytes());
         }
         ForkedKafka target = MoveProcess.fresh(lab, topic, PARTITIONS).target();
         var route =
@@ -55,19 +60,25 @@ record MoveRow(String codec) implements Row {
                 .measure(new Copying.Whole(records, records, lab.options().recordBytes(), logBytes), List.of());
     }
 
-    private static Map<String, Double> move(String topic, long records, String label, Lab lab) throws Exception {
+    private static MoveProcess.Use move(String topic, long records, String label, Lab lab) throws Exception {
         MoveProcess move = MoveProcess.fresh(lab, topic, PARTITIONS);
         MoveProcess.Use use = move.run(label, 0, "--finish");
         move.requireAndClear(records);
-        double bytes = (double) records * lab.options().recordBytes();
+        return use;
+    }
+
+    private static Map<String, Double> figures(
+            MoveProcess.Cost warm, MoveProcess.Use cold, long records, double bytes) {
+        double gib = bytes / (1 << 30);
         Map<String, Double> figures = new LinkedHashMap<>();
-        figures.put("MB/s", bytes / 1e6 / use.copy().seconds());
-        figures.put("records/s", records / use.copy().seconds());
-        figures.put("CPU s/GiB", use.copy().cpuSeconds() / (bytes / (1 << 30)));
-        figures.put("peak RSS MiB", use.peakMiB());
-        figures.put("measured s", use.copy().seconds());
-        figures.put("first byte s", use.whole().minus(use.copy()).seconds());
-        figures.put("CPU s/GiB with the start", use.whole().cpuSeconds() / (bytes / (1 << 30)));
+        figures.put("MB/s", bytes / 1e6 / warm.seconds());
+        figures.put("records/s", records / warm.seconds());
+        figures.put("CPU s/GiB", warm.cpuSeconds() / gib);
+        figures.put("measured s", warm.seconds());
+        figures.put("peak RSS MiB", cold.peakMiB());
+        figures.put("cold records/s", records / cold.copy().seconds());
+        figures.put("cold CPU s/GiB", cold.copy().cpuSeconds() / gib);
+        figures.put("first byte s", cold.whole().minus(cold.copy()).seconds());
         return figures;
     }
 }

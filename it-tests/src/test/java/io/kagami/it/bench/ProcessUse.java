@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Stream;
 
 /** What a process has used, from {@code /proc}. Linux only. */
@@ -86,6 +87,10 @@ public final class ProcessUse {
 
     public static int threads(long pid) {
         return entries(pid, "task");
+    }
+
+    static List<String> commandLine(long pid) {
+        return List.of(read(pid, "cmdline").split("\0"));
     }
 
     private static int entries(long pid, String directory) {

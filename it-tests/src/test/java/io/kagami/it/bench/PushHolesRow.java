@@ -23,6 +23,7 @@ record PushHolesRow(String name, String figure, int partitions, double perMiB) i
     static final PushHolesRow TRANSACTIONS = new PushHolesRow("push-tiny-transactions-100", "transactions/s", 100, 0.5);
 
     private static final int STEP = 1_000;
+    private static final int WARM_UPS = 3;
     private static final String MIRROR = "bench";
     private static final Duration PATIENCE = Duration.ofMinutes(10);
 
@@ -43,6 +44,16 @@ record PushHolesRow(String name, String figure, int partitions, double perMiB) i
 
     @Override
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
+        if (equals(TRANSACTIONS) && lab.needsWarmUp(name)) {
+            // A cold target takes four times the CPU.
+            for (int i = 0; i < WARM_UPS; i++) {
+                push(system, 0, lab);
+            }
+        }
+        return push(system, run, lab);
+    }
+
+    private Map<String, Double> push(String system, int run, Lab lab) throws Exception {
         try (KagamiServer server =
                         KagamiServer.start(system, lab.dir(system), lab.options(), name + "-" + run, Map.of());
                 Operator operator = new Operator(server.bootstrap());
