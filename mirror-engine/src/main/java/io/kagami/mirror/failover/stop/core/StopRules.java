@@ -90,8 +90,11 @@ public final class StopRules {
                 .allMatch(part -> part.state() != null && !Lifecycle.mayHaveForeignRecords(part.state()));
     }
 
+    /** Until a recopy has emptied the log, the fetch still shows that the old one had caught up. */
     private static boolean isRefilling(LocalTopic topic, PartitionStatus part, long handedOverOffset) {
         return part.awaitsRecover(topic)
+                || (part.state() != null
+                        && StatusCode.RECOPYING.of().equals(part.state().error()))
                 || (part.fetch().caughtUpAtMs() < 0 && !Lifecycle.isRecopied(part.state()))
                 || part.fetch().mirroredEnd() < handedOverOffset;
     }

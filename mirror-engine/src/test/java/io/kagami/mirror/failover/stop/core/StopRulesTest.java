@@ -19,6 +19,8 @@ import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class StopRulesTest {
     private static final Position EMPTY = new Position(0, 0, 0, 0, 0, 0);
@@ -91,6 +93,15 @@ class StopRulesTest {
         assertThat(reason(Refill.COPY_BACK, caughtUp, 10)).isEmpty();
         assertThat(reason(Refill.COPY_BACK, caughtUp, 11)).contains(StatusCode.STOP_OF_COPY_BACK.of());
         assertThat(reason(Refill.RESTORE, caughtUp, -1)).contains(StatusCode.RESTORE_PENDING.of());
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"FAILED", "LOG_ALIGNMENT"})
+    void aRecopyThatHasYetToEmptyItsLogNeedsForce(Phase phase) {
+        PartitionState state = state(phase, Origin.FAILURE, StatusCode.RECOPYING.of());
+
+        assertThat(reason(Refill.RECOPY, Statuses.of("t", state, FILLED, 0, -1, null), -1))
+                .contains(StatusCode.STOP_OF_RECOPY.of("m"));
     }
 
     @Test
