@@ -9,6 +9,7 @@ import io.kagami.protocol.security.SourceUsers;
 import io.kagami.sim.fault.Health;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -19,6 +20,9 @@ import java.util.concurrent.CompletableFuture;
 final class UserEvents {
     private static final String SOURCE = "users";
     private static final int USERS = 6;
+
+    /** The CLI's. Nothing else ends a request to a node that has lost power. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final LifecycleWorld world;
     private final boolean enabled;
@@ -78,7 +82,8 @@ final class UserEvents {
         ImportUsersResponse response = world.mirror.operator.send(
                 PrivateApi.IMPORT_USERS,
                 new ImportUsersRequest(input, List.of(), true, false, false),
-                ImportUsersResponse.class);
+                ImportUsersResponse.class,
+                TIMEOUT);
         if (response.errorCode() == 0) {
             acknowledged = generation;
         }

@@ -342,11 +342,14 @@ public final class Operator {
     }
 
     public <B extends Body> B send(PrivateApi api, Body request, Class<B> type) {
+        return send(api, request, type, REQUEST_TIMEOUT);
+    }
+
+    public <B extends Body> B send(PrivateApi api, Body request, Class<B> type, Duration timeout) {
         auditor.audit();
         world.note(process, api.wireName() + " " + request);
 
-        ClientOptions options =
-                new ClientOptions(servers(), "operator", REQUEST_TIMEOUT, CONNECT_TIMEOUT, -1, FRAME_BYTES_MAX);
+        ClientOptions options = new ClientOptions(servers(), "operator", timeout, CONNECT_TIMEOUT, -1, FRAME_BYTES_MAX);
         B response = process.call(() -> {
             try (ClusterClient client = new NettyClusterClient(options, loops);
                     Reply reply = client.sendToAny(PrivateMessages.request(api, request))
