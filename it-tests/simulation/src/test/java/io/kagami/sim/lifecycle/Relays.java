@@ -7,6 +7,7 @@ import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushState;
 import io.kagami.sim.client.ReadCommitted;
+import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.mirror.ReplicaLog;
 import io.kagami.sim.source.Source;
@@ -212,7 +213,17 @@ final class Relays {
                             + world.mirror.applications.client.retry(
                                     LifecycleWorld.PATIENCE_MS, world.mirror.operator::describe));
             world.mirror.run(1_500);
+            if (deadlineMs - world.nowMs() < LifecycleWorld.PATIENCE_MS / 2) {
+                resumeOthers();
+            }
         }
+    }
+
+    /** A relay rightly waits for the consistent cut, which any paused topic of its source's mirror can hold back. */
+    private void resumeOthers() {
+        world.mirror.auditor.image().topicsOf(MirrorWorld.MIRROR).values().stream()
+                .filter(other -> other.role().isPaused() && !LifecycleWorld.TOPICS.contains(other.name()))
+                .forEach(other -> world.attempt(() -> world.mirror.operator.resume(other.name())));
     }
 
     private boolean isIdentical(TopicPartition partition) {
