@@ -39,6 +39,8 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class PushConnection {
     private static final int REQUESTS_MAX = 10;
+    private static final int TINY_REQUESTS_MAX = 2;
+    private static final int TINY_BYTES = 16 << 10;
     private static final int REQUEST_BYTES = 512 << 10;
 
     private static final int QUOTA_PAUSE_MAX_MS = 60_000;
@@ -92,6 +94,7 @@ final class PushConnection {
     private final CompletableFuture<Connection> opened;
     private final Set<PushWriter> ready = new LinkedHashSet<>();
     private int requests;
+    private long requestBytes;
     private long pausedUntilMs = Long.MIN_VALUE;
     private boolean flushing;
 
@@ -131,9 +134,14 @@ final class PushConnection {
         while (!ready.isEmpty() && refused != null) {
             next().stop(refused);
         }
-        while (!ready.isEmpty() && requests < REQUESTS_MAX) {
+        while (!ready.isEmpty() && requests < requestsMax()) {
             sendRound();
         }
+    }
+
+    /** A broker handles one request at a time. On a short link, tiny writes lose nothing by waiting here, where they gather in fewer requests. */
+    private int requestsMax() {
+        return requestBytes < TINY_BYTES && context.window().isShortLink() ? TINY_REQUESTS_MAX : REQUESTS_MAX;
     }
 
     private PushWriter next() {
@@ -172,8 +180,10 @@ final class PushConnection {
     private void track(List<Sent> writes, long bytes, CompletableFuture<Function<Sent, Long>> response) {
         long sentAtMs = context.flow().loop().elapsedMs();
         requests++;
+        requestBytes += bytes;
         response.whenComplete((offsets, failure) -> {
             requests--;
+            requestBytes -= bytes;
             context.window().onRoundTrip(bytes, context.flow().loop().elapsedMs() - sentAtMs);
             flushSoon();
         });
