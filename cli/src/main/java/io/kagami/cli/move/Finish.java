@@ -224,7 +224,8 @@ final class Finish {
                 + " have other offsets on the source than on the target";
         // Only a later command accepts a difference, so that the operator has seen it.
         if (force && own.isEmpty()) {
-            move.warn(List.of(Code.OFFSETS_DIFFER.of(null, groups + ", so they may repeat or skip records")));
+            topics.forEach(
+                    topic -> move.lose(Code.OFFSETS_DIFFER.of(topic, groups + ", so they may repeat or skip records")));
             return List.of();
         }
         return List.of(Code.OFFSETS_DIFFER.of(

@@ -88,7 +88,11 @@ final class Move implements AutoCloseable {
         if (!outcome.receipts().isEmpty()) {
             move.directory()
                     .writeReceipt(move.outcome(
-                                    State.FINISHED, state.topicsIn(Stage.FINISHED), null, Outcome.Users.NONE, List.of())
+                                    State.FINISHED,
+                                    state.topicsIn(Stage.FINISHED),
+                                    null,
+                                    Outcome.Users.NONE,
+                                    outcome.errors())
                             .toJson());
         }
         return outcome;

@@ -118,7 +118,7 @@ final class MoveContext {
         }
     }
 
-    /** Warns of records that the target lacks, and keeps that for the topic's receipt. */
+    /** Warns of records or offsets that the target lacks, and keeps that for the topic's receipt. */
     void lose(Finding loss) {
         change(loss.topic(), topic -> topic.withLoss(loss));
         warn(List.of(loss));

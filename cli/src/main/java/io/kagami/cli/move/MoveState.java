@@ -38,7 +38,7 @@ final class MoveState {
     /**
      * @param urgent whether the source's retention threatens its records
      * @param lateOffsets those that the source has received after the finish, as a command has last reported them
-     * @param losses by code, why the target lacks records. Every receipt repeats them.
+     * @param losses by code, why the target lacks records or group offsets. Every receipt repeats them.
      */
     record Topic(Stage stage, double bytesPerOffset, boolean urgent, long lateOffsets, Map<String, String> losses) {
         Topic(Stage stage, double bytesPerOffset, boolean urgent) {
