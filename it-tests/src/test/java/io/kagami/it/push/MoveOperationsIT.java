@@ -282,6 +282,22 @@ class MoveOperationsIT {
     }
 
     @Test
+    void anAcceptedDifferenceOfGroupOffsetsStaysInTheReceipt() throws Exception {
+        fill(from, "differ");
+        MoveRun.commit(from, "differ", "differ", 2);
+        MoveRun move = MoveRun.fresh("differ");
+        move.begin(from, to, "differ").caughtUp();
+        try (GroupMember member = new GroupMember(
+                to, "differ", "classic", (consumer, listener) -> consumer.subscribe(List.of("differ"), listener))) {
+            Eventually.within(PATIENCE).until(() -> !member.assigned().isEmpty());
+            assertThat(move.run("--finish", "--force").failed()).containsExactly("OFFSETS_DIFFER");
+        }
+        move.run("--finish", "--force").finished();
+
+        assertThat(move.run("--finish").finished().values("warnings", "code")).containsExactly("OFFSETS_DIFFER");
+    }
+
+    @Test
     void aTrialCommitNeedsForceAndALateWriteIsReported() {
         fill(from, "late");
         MoveRun.commit(from, "late", "late", 2);
