@@ -38,17 +38,18 @@ final class Catalogue {
                 rows.add(new ProduceRow(codec, acks, 16 * 1024, false));
                 rows.add(new ProduceRow(codec, acks, Pair.LARGE_BATCH, false));
             }
-            rows.add(new ConsumeRow(codec, false));
+            rows.add(new ConsumeRow(codec, false, false));
             rows.add(new RawFetchRow(codec));
         }
         rows.add(new ProduceRow("none", "all", Pair.LARGE_BATCH, true));
-        rows.add(new ConsumeRow("none", true));
+        rows.add(ConsumeRow.ONCE);
+        rows.add(new ConsumeRow("none", true, false));
         rows.add(new QuotaRow());
         rows.add(new AclRow());
         rows.add(new PacedRow(PACED_RATE));
         rows.add(new PacedRow(FAST_RATE));
         rows.addAll(WarmClusterRow.ALL);
-        rows.add(new ClusterOutageRow());
+        rows.addAll(List.of(ClusterOutageRow.KILLED, ClusterOutageRow.SILENT));
         rows.add(new ClusterCatchUpRow());
         rows.add(new ClusterSteadyRow());
         rows.add(new ShareRow());

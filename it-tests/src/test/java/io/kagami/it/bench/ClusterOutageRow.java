@@ -1,5 +1,7 @@
 package io.kagami.it.bench;
 
+import java.time.Duration;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -9,16 +11,17 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
-/** Three nodes with three replicas and acks=all: how long writes stop when a partition's leader is killed. */
-record ClusterOutageRow() implements Row {
-    static final String NAME = "cluster-outage";
+/** Three nodes with three replicas and acks=all: how long writes stop when a partition's leader is killed or falls silent. */
+record ClusterOutageRow(boolean silent) implements Row {
+    static final Row KILLED = new ClusterOutageRow(false);
+    static final Row SILENT = new ClusterOutageRow(true);
     static final String OUTAGE = "outage s";
 
     private static final long RECORDS = 16 * 1024;
 
     @Override
     public String name() {
-        return NAME;
+        return silent ? "cluster-silence" : "cluster-outage";
     }
 
     @Override
@@ -63,7 +66,7 @@ record ClusterOutageRow() implements Row {
     }
 
     /** @param ofController whether the killed node also leads the quorum, so that both systems get the same cases */
-    private static double outage(
+    private double outage(
             Trio cluster, Admin admin, KafkaProducer<byte[], byte[]> producer, boolean ofController) throws Exception {
         int controller = admin.describeMetadataQuorum().quorumInfo().get().leaderId();
         int victim = ofController ? controller : controller % Trio.NODES + 1;
@@ -73,7 +76,28 @@ record ClusterOutageRow() implements Row {
                 .orElseThrow()
                 .partition();
         long began = System.nanoTime();
+        if (silent) {
+            cluster.pause(victim);
+            awaitOtherLeader(cluster, victim, partition);
+            try (var fresh = Payloads.producer(cluster.bootstrap(victim % Trio.NODES + 1), Map.of(ProducerConfig.ACKS_CONFIG, "all"))) {
+                return secondsUntilWritten(fresh, partition, began);
+            }
+        }
         cluster.kill(victim);
+        return secondsUntilWritten(producer, partition, began);
+    }
+
+    /** A client that has sent a request to the silent node would only measure its own request timeout. */
+    private static void awaitOtherLeader(Trio cluster, int victim, int partition) throws IOException {
+        try (RawClient client = new RawClient(cluster.ports().get(victim % Trio.NODES))) {
+            Wait.until("another node leads", Duration.ofMinutes(1), Duration.ofMillis(20), () -> {
+                int leader = client.leader("replicated", partition);
+                return leader >= 0 && leader != victim;
+            });
+        }
+    }
+
+    private static double secondsUntilWritten(KafkaProducer<byte[], byte[]> producer, int partition, long began) throws Exception {
         producer.send(new ProducerRecord<>("replicated", partition, null, new byte[1]))
                 .get(1, TimeUnit.MINUTES);
         return Wait.secondsSince(began);

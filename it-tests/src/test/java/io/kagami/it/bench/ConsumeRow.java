@@ -1,5 +1,7 @@
 package io.kagami.it.bench;
 
+import java.nio.file.Path;
+import java.io.File;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -13,8 +15,11 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 /**
  * How fast Kafka's consumer reads a topic that lies in the page cache: from its beginning again and again, for some seconds, so that neither
  * compilation nor the first requests weigh in.
+ *
+ * @param once whether each pass costs as much as the first read of older records, whose CRCs Kagami checks
  */
-record ConsumeRow(String codec, boolean tls) implements Row {
+record ConsumeRow(String codec, boolean tls, boolean once) implements Row {
+    static final Row ONCE = new ConsumeRow("none", false, true);
     private static final int POLL_RECORDS = 5_000;
     private static final int PARTITION_BYTES = 1 << 20;
     private static final int FETCH_BYTES = 50 << 20;
@@ -23,7 +28,7 @@ record ConsumeRow(String codec, boolean tls) implements Row {
 
     @Override
     public String name() {
-        return "consume-" + (tls ? "tls" : codec);
+        return "consume-" + (once ? "once" : tls ? "tls" : codec);
     }
 
     @Override
@@ -60,17 +65,32 @@ record ConsumeRow(String codec, boolean tls) implements Row {
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
         Pair pair = lab.pair();
         String topic = pair.filled(system, codec);
+        List<Path> segments = once ? pair.kagamiSegments(system, topic) : List.of();
+        Wait.until("a checkpoint covers the topic", PATIENCE, POLL, () -> segments.stream().allMatch(ConsumeRow::isCheckpointed));
         Machine.settle();
         return read(
                 pair.client(system, tls),
                 topic,
                 lab.options().brokerRecords(),
                 lab.options().readSeconds(),
-                pair.pid(system));
+                pair.pid(system),
+                () -> segments.forEach(ConsumeRow::forgetChecks));
+    }
+
+    private static boolean isCheckpointed(Path segment) {
+        File checksum = new File(segment.toString().replaceFirst("[.]log$", ".checksum"));
+        return checksum.lastModified() >= segment.toFile().lastModified();
+    }
+
+    /** Kagami checks a file again once its modification time has changed. */
+    private static void forgetChecks(Path segment) {
+        if (!segment.toFile().setLastModified(segment.toFile().lastModified() - 1_000)) {
+            throw new IllegalStateException("cannot change the time of " + segment);
+        }
     }
 
     /** Reads all {@code total} records at least once. */
-    static Map<String, Double> read(Map<String, Object> config, String topic, long total, int secondsMin, long pid) {
+    static Map<String, Double> read(Map<String, Object> config, String topic, long total, int secondsMin, long pid, Runnable beforePass) {
         config.putAll(Map.of(
                 ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false,
                 ConsumerConfig.MAX_POLL_RECORDS_CONFIG, POLL_RECORDS,
@@ -90,6 +110,7 @@ record ConsumeRow(String codec, boolean tls) implements Row {
             long seen = 0;
             long bytes = 0;
             do {
+                beforePass.run();
                 consumer.seekToBeginning(partitions);
                 long all = seen + total;
                 while (seen < all) {

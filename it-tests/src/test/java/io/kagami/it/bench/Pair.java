@@ -1,5 +1,8 @@
 package io.kagami.it.bench;
 
+import java.util.stream.Stream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import io.kagami.cli.demo.ForkedKafka;
 import java.io.IOException;
 import java.time.Duration;
@@ -130,6 +133,18 @@ final class Pair implements AutoCloseable {
                     lab.options().brokerRecords());
         }
         return topic;
+    }
+
+    /** Empty for Kafka. */
+    List<Path> kagamiSegments(String system, String topic) throws IOException {
+        if (system.equals(Systems.KAFKA)) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.walk(kagami.get(system).data(), 2)) {
+            return files.filter(file -> file.toString().endsWith(".log")
+                            && file.getParent().getFileName().toString().startsWith(topic + "-"))
+                    .toList();
+        }
     }
 
     @Override

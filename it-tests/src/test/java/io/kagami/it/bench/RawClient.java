@@ -1,5 +1,8 @@
 package io.kagami.it.bench;
 
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.message.MetadataResponseData;
+import java.io.UncheckedIOException;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -76,6 +79,23 @@ final class RawClient implements AutoCloseable {
             return in.getInt() > 0;
         } catch (IOException notYet) {
             return false;
+        }
+    }
+
+    /** The partition's leader according to this broker, or -1. */
+    int leader(String topic, int partition) {
+        try {
+            begin(METADATA, (short) 4);
+            request.putInt(1);
+            string(topic);
+            request.put((byte) 0);
+            return new MetadataResponseData(new ByteBufferAccessor(call()), (short) 4).topics().find(topic).partitions().stream()
+                    .filter(each -> each.partitionIndex() == partition)
+                    .findFirst()
+                    .orElseThrow()
+                    .leaderId();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -180,7 +180,7 @@ record ScrubRow() implements Row {
             }
             Machine.settle();
             Map<String, Object> client = new HashMap<>(Map.of("bootstrap.servers", server.bootstrap()));
-            double rate = ConsumeRow.read(client, "new", lab.options().brokerRecords(), 0, server.pid())
+            double rate = ConsumeRow.read(client, "new", lab.options().brokerRecords(), 0, server.pid(), () -> {})
                     .get("MB/s");
             delete("new");
             return rate;

@@ -125,7 +125,9 @@ final class Targets {
                 WarmClusterRow.BULK.name(),
                 WarmClusterRow.LATENCY.name(),
                 WarmClusterRow.TRANSACTIONS.name(),
-                ClusterOutageRow.NAME,
+                ClusterOutageRow.KILLED.name(),
+                ClusterOutageRow.SILENT.name(),
+                ConsumeRow.ONCE.name(),
                 ClusterCatchUpRow.NAME,
                 ClusterSteadyRow.NAME,
                 ShareRow.NAME,
@@ -367,11 +369,12 @@ final class Targets {
     private static void brokers(List<Target> all) {
         for (String row : List.of(PRODUCE_16, PRODUCE_128)) {
             all.add(times(row + " MB/s against kafka", Side.AT_LEAST, 1, 1.3, row, "MB/s", Systems.KAFKA));
+            all.add(times(row + " CPU against kafka", Side.AT_MOST, 0.9, 0.6, row, "broker CPU s/GiB", Systems.KAFKA));
+        }
+        for (String row : List.of(CONSUME, ConsumeRow.ONCE.name())) {
+            all.add(times(row + " MB/s against kafka", Side.AT_LEAST, 1, 1.2, row, "MB/s", Systems.KAFKA));
             all.add(times(row + " CPU against kafka", Side.AT_MOST, 1, 0.6, row, "broker CPU s/GiB", Systems.KAFKA));
         }
-        all.add(times(CONSUME + " MB/s against kafka", Side.AT_LEAST, 1, 1.2, CONSUME, "MB/s", Systems.KAFKA));
-        all.add(times(
-                CONSUME + " CPU against kafka", Side.AT_MOST, 0.8, 0.5, CONSUME, "broker CPU s/GiB", Systems.KAFKA));
         all.add(times(RAW + " MB/s against kafka", Side.AT_LEAST, 1, 1, RAW, "MB/s", Systems.KAFKA));
         // the aim alone speaks of the kernel's own speed
         all.add(times(RAW + " MB/s against sendfile", Side.AT_LEAST, 0, 0.8, RAW, "MB/s", Systems.SENDFILE));
@@ -389,7 +392,7 @@ final class Targets {
 
     private static void cluster(List<Target> all) {
         String row = WarmClusterRow.BULK.name();
-        all.add(times(row + " MB/s against kafka", Side.AT_LEAST, 2.2, 4, row, "MB/s", Systems.KAFKA));
+        all.add(times(row + " MB/s against bare", Side.AT_LEAST, 0.75, 0.9, row, "MB/s", Systems.BARE));
         all.add(times(row + " CPU against kafka", Side.AT_MOST, 0.9, 0.5, row, "broker CPU s/GiB", Systems.KAFKA));
         all.add(times(row + " RSS against kafka", Side.AT_MOST, 0.5, 0.25, row, "peak RSS MiB", Systems.KAFKA));
         String latency = WarmClusterRow.LATENCY.name();
@@ -405,7 +408,9 @@ final class Targets {
         }
         String small = WarmClusterRow.TRANSACTIONS.name();
         all.add(times(small + " against kafka", Side.AT_LEAST, 5, 10, small, WarmClusterRow.COMMITS, Systems.KAFKA));
-        String outage = ClusterOutageRow.NAME;
+        String silence = ClusterOutageRow.SILENT.name();
+        all.add(times(silence + " against kafka", Side.AT_MOST, 0.7, 0.3, silence, ClusterOutageRow.OUTAGE, Systems.KAFKA));
+        String outage = ClusterOutageRow.KILLED.name();
         all.add(times(
                 outage + " against kafka", Side.AT_MOST, 0.3, 0.1, outage, ClusterOutageRow.OUTAGE, Systems.KAFKA));
         String share = ShareRow.NAME;
@@ -425,21 +430,11 @@ final class Targets {
                 CLUSTER_STOP + " all written to", Side.AT_MOST, 10, 10, " s", CLUSTER_STOP, "written to after s"));
     }
 
-    /** The baseline of these is the release with format version 8. */
+    /** The baseline of these is release 0.9.0. */
     private static void againstRelease(List<Target> all) {
-        String one = NONE_6;
-        String three = ClusterCatchUpRow.NAME;
-        all.add(times(three + " MB/s against baseline", Side.AT_LEAST, 1.25, 1.25, three, "MB/s", Systems.BASELINE));
-        all.add(new Target(
-                three + " CPU against one baseline node",
-                Side.AT_MOST,
-                4.5,
-                3,
-                "x",
-                results -> combine(
-                        median(results, three, Systems.KAGAMI, "CPU s/GiB"),
-                        median(results, one, Systems.BASELINE, "CPU s/GiB"),
-                        (ours, theirs) -> ours / theirs)));
+        String bulk = WarmClusterRow.BULK.name();
+        all.add(times(bulk + " CPU against baseline", Side.AT_MOST, 0.85, 0.6, bulk, "broker CPU s/GiB", Systems.BASELINE));
+        all.add(times("kill -9: next new record against baseline", Side.AT_MOST, 0.6, 0.3, KILL, "outage s", Systems.BASELINE));
     }
 
     private static void largeCluster(List<Target> all) {

@@ -1,5 +1,6 @@
 package io.kagami.it.bench;
 
+import io.kagami.it.support.Cli;
 import io.kagami.cli.demo.ForkedKafka;
 import io.kagami.it.support.Checkout;
 import io.kagami.it.support.Ports;
@@ -128,6 +129,15 @@ record Trio(List<Integer> ports, List<Long> pids, Step stop) implements AutoClos
         process.destroyForcibly();
         Wait.until(
                 "node " + node + " has ended", Duration.ofMinutes(1), Duration.ofMillis(1), () -> !process.isAlive());
+    }
+
+    /** Sends SIGSTOP, so the node's connections stay open. Closing the cluster kills it. */
+    void pause(int node) {
+        Cli.run("kill", List.of("-STOP", pids.get(node - 1).toString())).ok();
+    }
+
+    String bootstrap(int node) {
+        return "127.0.0.1:" + ports.get(node - 1);
     }
 
     String bootstrap() {
