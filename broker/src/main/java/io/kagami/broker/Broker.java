@@ -243,7 +243,6 @@ public final class Broker implements AutoCloseable {
                         member::hostedTopicId,
                         clock,
                         live.now().recoveryThreads()));
-        logs.dismissSavedByRecovery(member::provisionalOffset);
         health.notReady("recording the state of the log directories in the metadata");
         DirectoryAuditLoop audit = started.add("directory audit", member.auditOf(logs, diskWatch.watch(), fatal));
         LocalNode node = member.localNode(audit);

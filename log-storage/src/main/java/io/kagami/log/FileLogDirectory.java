@@ -306,12 +306,6 @@ public final class FileLogDirectory implements LogDirectory {
         return savedByRecovery.stream().sorted().toList();
     }
 
-    void dismissSavedByRecovery(ToLongFunction<LogName> fromOffset) {
-        savedByRecovery().stream()
-                .filter(file -> RecoverySalvage.dismiss(disk, file, fromOffset))
-                .forEach(savedByRecovery::remove);
-    }
-
     private LogLoader loader(Path directory, LogOptions wanted) {
         return new LogLoader(disk, directory, wanted.segmentSettings(), wanted.producerExpiryMs(), clock.millis());
     }

@@ -466,11 +466,6 @@ public final class LogDirectories implements LogDirectory {
                 .toList();
     }
 
-    /** Takes the files that begin at or above their log's offset out of {@link #savedByRecovery}, permanently. They stay on the disk. */
-    public void dismissSavedByRecovery(ToLongFunction<LogName> fromOffset) {
-        open().forEach(directory -> directory.dismissSavedByRecovery(fromOffset));
-    }
-
     @Override
     public void flushDue(long nowMs) {
         open().forEach(directory -> directory.flushDue(nowMs));

@@ -56,29 +56,6 @@ record RecoverySalvage(Disk disk, Path root, LogName name, UUID topicId, Consume
         return files;
     }
 
-    /** Gives a reported file the name of an unreported one, if it begins at or above its log's offset. Returns whether it did. */
-    static boolean dismiss(Disk disk, Path file, ToLongFunction<LogName> fromOffset) {
-        SavedRange range = SavedRange.parse(file).orElseThrow();
-        if (range.from() < fromOffset.applyAsLong(range.log())) {
-            return false;
-        }
-        try {
-            Path renamed = file.resolveSibling(
-                    file.getFileName().toString().replace(range.to() + RECOVERY_SUFFIX, String.valueOf(range.to())));
-            disk.rename(file, renamed);
-            disk.forceDirectory(file.getParent());
-            LOG.atWarn()
-                    .addKeyValue("file", file)
-                    .addKeyValue("renamedTo", renamed)
-                    .log(
-                            "The saved bytes are not needed, because other replicas have flushed all but the lag checkpoints among them");
-            return true;
-        } catch (IOException e) {
-            LOG.atWarn().addKeyValue("file", file).setCause(e).log("A needless salvage file cannot be renamed");
-            return false;
-        }
-    }
-
     /**
      * Saves the first segment from the position on, where the log has this offset, and all of the other segments.
      *

@@ -121,7 +121,7 @@ public record LeaderResponse(
         LogView view = log.view();
         long offset = Divergence.truncationOffset(view, diverging);
         long committed =
-                Math.max(replica.durableWatermarks(view).high(), view.removals().endOffset());
+                Math.max(replica.watermarks(view).high(), view.removals().endOffset());
         // After an unclean election, the truncated records may be the reason why compaction removed earlier ones.
         return offset < committed && log.options().compaction().enabled()
                 ? Removal.restartAt(startOffset, Reason.LEADER_TRUNCATION)

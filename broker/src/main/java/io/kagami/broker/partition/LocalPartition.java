@@ -91,9 +91,6 @@ final class LocalPartition implements Replica {
     private final PendingTruncation truncation;
     private final PrefixRebuild rebuild;
 
-    /** Null unless the topic is {@code __mirror_state}. */
-    private final ProvisionalBatches provisional;
-
     /**
      * @param log null when there is none: the partition is offline then
      * @param onTruncated called when {@link #truncatedIndex} has changed, or a withheld leader can report it
@@ -114,7 +111,6 @@ final class LocalPartition implements Replica {
             Partitions partitions,
             Runnable onTruncated) {
         this.topic = topic;
-        this.provisional = topic.equals(OwnTopics.MIRROR_STATE) ? new ProvisionalBatches() : null;
         this.truncation = new PendingTruncation(node, onTruncated);
         this.rebuild = new PrefixRebuild(this, partitions, node.id(), onTruncated);
         this.topicId = topicId;
@@ -205,11 +201,6 @@ final class LocalPartition implements Replica {
     }
 
     @Override
-    public Watermarks durableWatermarks(LogView view) {
-        return provisional == null ? watermarks(view) : provisional.exclude(watermarks(view));
-    }
-
-    @Override
     public boolean watermarksAreCurrent() {
         return role.watermarksAreCurrent();
     }
@@ -248,9 +239,7 @@ final class LocalPartition implements Replica {
     private CompletionStage<Void> apply(LeaderResponse response) {
         refuseIfOffline();
         long end = log.view().endOffset();
-        boolean deferred = false;
         if (response.leaderEpoch() == leaderEpoch && response.fetchOffset() == end && role.settled()) {
-            deferred = provisional != null && !response.truncates() && provisional.addAll(response.records());
             space.replicate(this, log, response);
         }
         // Records that a crash or a restore brought back could outrank the committed ones in an election.
@@ -262,7 +251,7 @@ final class LocalPartition implements Replica {
             mirrorWrites.onReplicated(log.view().endOffset());
         }
         // What the leader forces before it relies on it, its followers force before they acknowledge it.
-        boolean forced = grew && !deferred && (mirrorWrites.isStopping() || OwnTopics.reserved(topic));
+        boolean forced = grew && (mirrorWrites.isStopping() || OwnTopics.reserved(topic));
         return forced || log.flushDue() ? flushed() : CompletableFuture.completedFuture(null);
     }
 
@@ -431,11 +420,7 @@ final class LocalPartition implements Replica {
                 if (!precondition.getAsBoolean()) {
                     return null;
                 }
-                boolean deferred = provisional != null && ProvisionalBatches.isMarked(batches, batches.position());
                 Appended appended = space.produce(this, log, batches, leaderEpoch);
-                if (provisional != null) {
-                    provisional.add(appended.baseOffset(), log.view().endOffset(), deferred);
-                }
                 announceAppend();
                 return appended;
             });
@@ -703,10 +688,6 @@ final class LocalPartition implements Replica {
         switchTo(modeOf(image));
         upkeep(online -> checkOffloadedRange(image));
         applyPendingTruncation(image.mirroring());
-        if (provisional != null && role.image() == null && image.replicas().size() > 1) {
-            upkeep(online -> provisional.load(
-                    toString(), online.view(), role.storedWatermarks().high()));
-        }
         role.follow(image, minIsr, offline ? null : log.view());
         wakeAll();
     }

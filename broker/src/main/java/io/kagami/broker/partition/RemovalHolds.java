@@ -37,7 +37,7 @@ final class RemovalHolds {
     /** The offset from which the hold keeps the log, or {@link #NONE}. */
     long offsetOf(Hold hold, LocalPartition partition) {
         return switch (hold) {
-            case UNCOMMITTED -> partition.durableWatermarks(partition.view()).high();
+            case UNCOMMITTED -> partition.watermarks(partition.view()).high();
             case ALIGNMENT ->
                 partition.isReadOnly() && !followsSource(partition)
                         ? partition.mirrorWrites().commonEndOffset()

@@ -18,9 +18,6 @@ public interface Replica extends Partition {
 
     ReplicaRole role();
 
-    /** The watermarks without the {@link ProvisionalBatches} at their end. Only a log that ends below these has lost records. */
-    Watermarks durableWatermarks(LogView view);
-
     /** The metadata index of the last pending truncation that is durable in this log, or -1. */
     long truncatedIndex();
 

@@ -254,13 +254,8 @@ public final class ReplicaRole {
         after.forEach(Runnable::run);
     }
 
-    /** Those that the node found at its start. */
-    Watermarks storedWatermarks() {
-        return node.checkpoint().getOrDefault(id, Watermarks.ZERO);
-    }
-
     private ReplicaState newState(LogView view) {
-        Watermarks stored = storedWatermarks();
+        Watermarks stored = node.checkpoint().getOrDefault(id, Watermarks.ZERO);
         if (view == null) {
             return new ReplicaState(id, node.id(), Watermarks.ZERO, 0, 0);
         }

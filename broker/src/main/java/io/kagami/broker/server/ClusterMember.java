@@ -118,19 +118,6 @@ public final class ClusterMember implements AutoCloseable {
                 .map(topic -> Uuids.toJava(topic.id()));
     }
 
-    /**
-     * The offset from which a torn tail of the log is expected, or {@link Long#MAX_VALUE}. Such a tail has provisional lag rows, and any other
-     * acknowledged row in it is flushed on another replica.
-     */
-    public long provisionalOffset(LogName name) {
-        ClusterImage image = cluster.image();
-        if (!name.topic().equals(OwnTopics.MIRROR_STATE) || !image.allowsProvisionalLag(name.partition())) {
-            return Long.MAX_VALUE;
-        }
-        PartitionId id = new PartitionId(image.topics().get(name.topic()).id(), name.partition());
-        return watermarksAtStart.getOrDefault(id, Watermarks.ZERO).high();
-    }
-
     public void scrub(FileCheck check) {
         files.scrub(check);
     }

@@ -46,7 +46,7 @@ public enum Feature {
     LOGIN_CHECK(7),
     /** The metadata has the heads and rounds of the backup to a bucket. */
     BUCKET(7),
-    /** Lag checkpoints may be replicated without a flush, and offset gaps allow for their loss. */
+    /** A node may replicate lag checkpoints without a flush, so offset gaps allow for their loss. */
     PROVISIONAL_LAG(7),
     /** The tail of a stopped topic on its source is stored and can be salvaged. */
     SOURCE_TAIL(7),
@@ -72,6 +72,8 @@ public enum Feature {
     FILLERS(8),
     /** A mirror config maps the principals of the source's ACLs. */
     PRINCIPAL_MAP(8),
+    /** All nodes flush every lag checkpoint, which ends {@link #PROVISIONAL_LAG}. */
+    FLUSHED_LAG(8),
     /** A mirror's topics can have a prefix on the destination. */
     TOPIC_PREFIX(8);
 

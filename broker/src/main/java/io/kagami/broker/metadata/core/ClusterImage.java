@@ -96,19 +96,6 @@ public interface ClusterImage {
         return ReplicationPolicy.of(topic, brokers(), brokerConfigs());
     }
 
-    /**
-     * Whether this partition of {@code __mirror_state} may commit lag rows without a flush, because a commit takes several replicas. A backup
-     * rules that out, because a power failure could leave it ahead of the log.
-     */
-    default boolean allowsProvisionalLag(int shard) {
-        TopicImage topic = topics().get(OwnTopics.MIRROR_STATE);
-        return topic != null
-                && shard < topic.partitions()
-                && brokers().supports(Feature.PROVISIONAL_LAG)
-                && !bucket().isActive()
-                && policy(topic).minIsr(topic.partition(shard)) > 1;
-    }
-
     /** Returns 0 if the topic does not exist. */
     default int partitionCount(String topic) {
         TopicImage found = topics().get(topic);

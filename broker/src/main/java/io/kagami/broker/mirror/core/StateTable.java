@@ -117,7 +117,6 @@ public final class StateTable {
 
         private final Map<StoreKey, StoreRow> rows = new LinkedHashMap<>();
         private long bytes;
-        private boolean provisional = true;
 
         private Batch() {}
 
@@ -126,13 +125,7 @@ public final class StateTable {
             return bytes;
         }
 
-        /** Whether it has only lag rows that need no flush. */
-        public boolean isProvisional() {
-            return provisional;
-        }
-
         private void write(StoreKey key, Object value) {
-            provisional = false;
             StoreRow row = new StoreRow(StoreRecords.key(key), encode(value));
             changed.put(key, value);
             rows.put(key, row);
@@ -206,12 +199,9 @@ public final class StateTable {
             write(key, value);
         }
 
-        public void putLag(
-                StoreKey.OfLagClock key, LagClock clock, Map<StoreKey.OfLag, LagSample> samples, boolean flush) {
-            boolean staysProvisional = provisional && !flush;
+        public void putLag(StoreKey.OfLagClock key, LagClock clock, Map<StoreKey.OfLag, LagSample> samples) {
             samples.forEach(this::write);
             write(key, clock);
-            provisional = staysProvisional;
         }
 
         /** Appends the key's current value again. */

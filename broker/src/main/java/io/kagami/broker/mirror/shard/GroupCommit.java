@@ -49,11 +49,6 @@ public final class GroupCommit<B extends GroupCommit.Batch> implements AutoClose
         /** The size of those parts of the rows that can be large. */
         long bytes();
 
-        /** Whether they count once they are replicated, without a flush. */
-        default boolean isProvisional() {
-            return false;
-        }
-
         /** They are committed. */
         void apply(long baseOffset);
     }
@@ -268,12 +263,9 @@ public final class GroupCommit<B extends GroupCommit.Batch> implements AutoClose
         }
         committing = true;
         boolean[] appended = new boolean[1];
-        log.append(rows, batch.isProvisional())
+        log.append(rows)
                 .thenCompose(base -> {
                     appended[0] = true;
-                    if (batch.isProvisional()) {
-                        return log.replicated().thenApply(nothing -> base);
-                    }
                     return log.force().thenApply(nothing -> base);
                 })
                 .whenComplete((base, failure) -> onLoop(together, () -> {

@@ -2,7 +2,6 @@ package io.kagami.broker.mirror.shard;
 
 import io.kagami.broker.mirror.core.StoreRow;
 import io.kagami.broker.partition.Partition;
-import io.kagami.broker.partition.ProvisionalBatches;
 import io.kagami.log.LogView;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
@@ -66,7 +65,7 @@ final class PartitionRecords implements RecordLog {
     }
 
     @Override
-    public CompletionStage<Long> append(List<StoreRow> rows, boolean provisional) {
+    public CompletionStage<Long> append(List<StoreRow> rows) {
         if (partition.tenure() != tenure) {
             return CompletableFuture.failedFuture(notLeader());
         }
@@ -75,9 +74,6 @@ final class PartitionRecords implements RecordLog {
                     new NotEnoughReplicasException("Its ISR is below min.insync.replicas."));
         }
         BatchBuilder batch = new BatchBuilder(Codec.NONE);
-        if (provisional) {
-            ProvisionalBatches.mark(batch);
-        }
         long nowMs = clock.millis();
         rows.forEach(row -> batch.append(nowMs, row.key(), row.value()));
         return partition.append(batch.build()).thenApply(appended -> appended.baseOffset());
@@ -87,11 +83,6 @@ final class PartitionRecords implements RecordLog {
     public CompletionStage<Void> force() {
         long endOffset = partition.view().endOffset();
         return partition.force().thenCompose(forced -> committed(endOffset));
-    }
-
-    @Override
-    public CompletionStage<Void> replicated() {
-        return committed(partition.view().endOffset());
     }
 
     private CompletionStage<Void> committed(long endOffset) {

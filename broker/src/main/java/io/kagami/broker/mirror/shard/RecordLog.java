@@ -29,12 +29,9 @@ public interface RecordLog {
 
     Scan scan();
 
-    /** All or none; completes with the offset of the first. Followers do not flush provisional rows. */
-    CompletionStage<Long> append(List<StoreRow> rows, boolean provisional);
+    /** All or none; completes with the offset of the first. */
+    CompletionStage<Long> append(List<StoreRow> rows);
 
-    /** All in-sync replicas have all that was appended so far. */
-    CompletionStage<Void> replicated();
-
-    /** All that was appended so far is on disk, and up to the last row that is not provisional, on those of all in-sync replicas. */
+    /** All that was appended so far is on the disks of all in-sync replicas. */
     CompletionStage<Void> force();
 }

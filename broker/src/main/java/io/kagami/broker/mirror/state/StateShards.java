@@ -119,11 +119,6 @@ final class StateShards implements StateCalls, AutoCloseable {
         }
 
         @Override
-        public boolean isProvisional() {
-            return batch.isProvisional();
-        }
-
-        @Override
         public void apply(long baseOffset) {
             batch.apply();
             held.changed();

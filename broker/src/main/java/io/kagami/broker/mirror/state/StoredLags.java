@@ -40,24 +40,25 @@ record StoredLags(Cluster cluster, StateShards shards) implements LagStore {
         });
         // The present minimum ISR proves nothing, because operators lower it after a disaster.
         boolean replicated = !image.brokers().singleNode() || image.incidents().recoveryIndex() > 0;
-        return new Checkpoint(clock, samples, replicated && image.brokers().supports(Feature.PROVISIONAL_LAG));
+        boolean provisional = image.brokers().supports(Feature.PROVISIONAL_LAG) && !image.brokers().supports(Feature.FLUSHED_LAG);
+        return new Checkpoint(clock, samples, replicated && provisional);
     }
 
     @Override
-    public CompletionStage<Boolean> putLag(String mirror, Checkpoint changes) {
-        return shardOf(mirror)
-                .thenCompose(shard -> shards.writeHere(shard, batch -> write(batch, shard, mirror, changes)));
+    public CompletionStage<?> putLag(String mirror, LagClock clock, Map<MirrorPartition, LagSample> samples) {
+        return shardOf(mirror).thenCompose(shard -> shards.writeHere(shard, batch -> {
+            batch.putLag(new StoreKey.OfLagClock(mirror), clock, rows(mirror, samples));
+            return null;
+        }));
     }
 
-    private boolean write(StateTable.Batch batch, int shard, String mirror, Checkpoint changes) {
+    private Map<StoreKey.OfLag, LagSample> rows(String mirror, Map<MirrorPartition, LagSample> samples) {
         Map<StoreKey.OfLag, LagSample> rows = new HashMap<>();
-        changes.samples().forEach((id, sample) -> cluster.image()
+        samples.forEach((id, sample) -> cluster.image()
                 .topic(id.topicId())
                 .filter(topic -> mirror.equals(topic.mirror()))
                 .ifPresent(topic ->
                         rows.put(new StoreKey.OfLag(mirror, topic.id(), topic.incarnation(), id.partition()), sample)));
-        boolean flush = !changes.provisional() || !cluster.image().allowsProvisionalLag(shard);
-        batch.putLag(new StoreKey.OfLagClock(mirror), changes.clock(), rows, flush);
-        return flush;
+        return rows;
     }
 }

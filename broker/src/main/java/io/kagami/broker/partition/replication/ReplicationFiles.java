@@ -88,7 +88,7 @@ public final class ReplicationFiles {
         for (Replica replica : replicas) {
             boolean offline = replica.mode() == Mode.OFFLINE;
             if (!offline && replica.role().image().replicas().size() > 1) {
-                now.add(new Entry(replica.id(), replica.durableWatermarks(replica.view())));
+                now.add(new Entry(replica.id(), replica.watermarks(replica.view())));
             } else if (offline || replica.view().endOffset() > 0) {
                 now.add(new Entry(replica.id(), Watermarks.ZERO));
             }

@@ -288,7 +288,7 @@ public final class ReplicationLoop implements AutoCloseable {
                 cluster.nodeId(),
                 known,
                 view,
-                replica.durableWatermarks(view).high(),
+                replica.watermarks(view).high(),
                 replica.role().unreported(),
                 replica.truncatedIndex());
     }

@@ -63,12 +63,7 @@ final class FakeLog implements RecordLog {
     }
 
     @Override
-    public CompletionStage<Void> replicated() {
-        return CompletableFuture.completedFuture(null);
-    }
-
-    @Override
-    public CompletionStage<Long> append(List<StoreRow> added, boolean provisional) {
+    public CompletionStage<Long> append(List<StoreRow> added) {
         CompletableFuture<Long> done = new CompletableFuture<>();
         tasks.add(() -> {
             if (appendFails.getAsBoolean()) {

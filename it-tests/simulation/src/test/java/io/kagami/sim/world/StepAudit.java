@@ -78,7 +78,7 @@ final class StepAudit {
         }
     }
 
-    /** A leader appends the next batch only after it has responded, so only provisional lag rows and the remains of a failed append may be unflushed at a response. */
+    /** A leader appends the next batch only after it has responded, so only the remains of a failed append may be unflushed at a response. */
     private void checkFlushed(Node node, LedShards.Shard<?, ?> shard) {
         TopicPartition partition =
                 new TopicPartition(shard.partition().topic(), shard.partition().partition());
@@ -86,25 +86,9 @@ final class StepAudit {
                 shard.partition().tenure() != shard.tenure()
                         || shard.partition().mode() == Partition.Mode.OFFLINE
                         || NodeFiles.of(node, partition, ".log").stream()
-                                .allMatch(file -> hasOnlyProvisionalLag(PageCache.unflushed(file))),
+                                .noneMatch(file -> PageCache.unflushed(file).hasRemaining()),
                 Invariant.FLUSHED,
                 () -> node + " acknowledges a write to " + partition + " before its flush");
-    }
-
-    private boolean hasOnlyProvisionalLag(ByteBuffer tail) {
-        MemoryRecords records = MemoryRecords.readableRecords(tail);
-        for (RecordBatch batch : records.batches()) {
-            if (nodes.size() == 1 || batch.baseSequence() == RecordBatch.NO_SEQUENCE) {
-                return false;
-            }
-            for (Record row : batch) {
-                StoreKey key = StoreRecords.key(Utils.toArray(row.key()));
-                if (!row.hasValue() || !(key instanceof StoreKey.OfLag || key instanceof StoreKey.OfLagClock)) {
-                    return false;
-                }
-            }
-        }
-        return records.validBytes() == records.sizeInBytes();
     }
 
     /** The controller may already have accepted a proposed member. One with other metadata or a reopened log may have lost records since its fetch. */

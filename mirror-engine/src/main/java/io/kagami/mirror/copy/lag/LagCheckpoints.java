@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.lag.core.LagClock;
-import io.kagami.mirror.copy.lag.core.LagDrift;
 import io.kagami.mirror.copy.lag.core.LagSample;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Stages;
@@ -51,9 +50,6 @@ public final class LagCheckpoints {
     /** The samples that are known to be stored, in their shared form. */
     private final Map<MirrorPartition, LagSample> stored = new HashMap<>();
 
-    /** Of each sample with a provisional successor, the version that was last flushed. */
-    private final Map<MirrorPartition, LagSample> flushedSamples = new HashMap<>();
-
     /** By node, its wall clock less the {@link LagClock}. */
     private final Map<Integer, Long> wallOffsetsMs = new HashMap<>();
 
@@ -67,10 +63,6 @@ public final class LagCheckpoints {
     /** Until then, the leaders of a new topic may not have measured it. */
     private long startingUntilMs;
 
-    /** From then on, a checkpoint is flushed. It is 0 while the flushed samples are unknown, as after a load or a failed write. */
-    private long flushDueAtMs;
-
-    private boolean unflushed;
     private boolean reachable = true;
     private boolean running;
     private boolean flushing;
@@ -93,7 +85,6 @@ public final class LagCheckpoints {
         memory.load(loaded);
         followTopics();
         stored.putAll(loaded.samples());
-        unflushed = loaded.provisional() && !stored.isEmpty();
         storedClock = loaded.clock();
         clock = storedClock;
         clock.wallMs().forEach((node, wallMs) -> wallOffsetsMs.put(node, wallMs - clock.nowMs()));
@@ -210,12 +201,8 @@ public final class LagCheckpoints {
                 clock.idleAtMs() != storedClock.idleAtMs() || clock.offsetsAtMs() != storedClock.offsetsAtMs();
         boolean silent = clock.idleAtMs() == previousMs;
         boolean due = forced || silent || memory.nowMs() - storedClock.nowMs() >= IDLE_MS;
-        boolean flush = forced
-                || memory.nowMs() >= flushDueAtMs
-                || changed.entrySet().stream().anyMatch(each -> needsFlush(each.getKey(), each.getValue()));
-        if (mirror.cluster().supports(Feature.FORMAT_8)
-                && (!changed.isEmpty() || (advanced && due) || (flush && unflushed))) {
-            return write(changed.entrySet().iterator(), flush);
+        if (mirror.cluster().supports(Feature.FORMAT_8) && (!changed.isEmpty() || (advanced && due))) {
+            return write(changed.entrySet().iterator());
         }
         return completedFuture(null);
     }
@@ -224,20 +211,13 @@ public final class LagCheckpoints {
         return sample.peakRate() < 0 && sample.measuredAtMs() >= 0 && memory.silentMs(sample) < POLL_MS;
     }
 
-    private boolean needsFlush(MirrorPartition id, LagSample next) {
-        return !stored.containsKey(id) || !LagDrift.allows(flushedSamples.getOrDefault(id, stored.get(id)), next);
-    }
-
     /** Only the last write advances the shared times, because a sample that still refers to them may have fallen behind. */
-    private CompletableFuture<Void> write(Iterator<Map.Entry<MirrorPartition, LagSample>> rest, boolean flush) {
+    private CompletableFuture<Void> write(Iterator<Map.Entry<MirrorPartition, LagSample>> rest) {
         Map<MirrorPartition, LagSample> some = new HashMap<>();
         while (rest.hasNext() && some.size() < SAMPLES_PER_WRITE) {
             Map.Entry<MirrorPartition, LagSample> each = rest.next();
             some.put(each.getKey(), each.getValue());
-            LagSample before = stored.remove(each.getKey());
-            if (before != null) {
-                flushedSamples.putIfAbsent(each.getKey(), before);
-            }
+            stored.remove(each.getKey());
         }
         onClock(mirror.leadership().self(), 0);
         long nowMs = memory.nowMs();
@@ -245,20 +225,14 @@ public final class LagCheckpoints {
         wallOffsetsMs.forEach((node, offsetMs) -> wallMs.put(node, nowMs + offsetMs));
         LagClock next = (rest.hasNext() ? storedClock : clock).at(nowMs, wallMs);
         return Stages.branch(
-                mirror.flow().on(mirror.lags().putLag(mirror.name(), new LagStore.Checkpoint(next, some, !flush))),
-                flushed -> {
-                    unflushed = !flushed;
-                    if (flushed) {
-                        flushedSamples.clear();
-                        flushDueAtMs = nowMs + LagDrift.UNFLUSHED_MS_MAX;
-                    }
+                mirror.flow().on(mirror.lags().putLag(mirror.name(), next, some)),
+                written -> {
                     failing = false;
                     stored.putAll(some);
                     storedClock = next;
-                    return rest.hasNext() ? write(rest, flush || flushed) : completedFuture(null);
+                    return rest.hasNext() ? write(rest) : completedFuture(null);
                 },
                 failure -> {
-                    flushDueAtMs = 0;
                     onFailure(failure);
                     return completedFuture(null);
                 });
