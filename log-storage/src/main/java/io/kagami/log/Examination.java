@@ -2,12 +2,12 @@ package io.kagami.log;
 
 import io.kagami.log.clean.Pace;
 import io.kagami.log.repair.IndexAudit;
-import io.kagami.log.repair.SegmentReader;
 import io.kagami.log.repair.Survey;
 import io.kagami.log.repair.Survey.Kind;
 import io.kagami.log.segment.BatchScan;
 import io.kagami.log.segment.Segment;
 import io.kagami.log.segment.SegmentIntegrity.Expected;
+import io.kagami.log.segment.SegmentReader;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

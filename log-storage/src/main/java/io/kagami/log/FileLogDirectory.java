@@ -25,7 +25,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
-import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -165,8 +164,9 @@ public final class FileLogDirectory implements LogDirectory {
         opened = true;
         refused.putAll(refusals);
         long begun = clock.millis();
+        int loaders = clean || parallel == 1 ? parallel : Math.max(parallel, RecoveryLoop.DISK_THREADS);
         RecoveryLoop.forEach(
-                disk, parallel, found.stream().sorted(DirectoryNames.ORDER).toList(), name -> openFirst(name)
+                disk, loaders, found.stream().sorted(DirectoryNames.ORDER).toList(), name -> openFirst(name)
                         .ifPresent(this::add));
         LOG.atInfo()
                 .addKeyValue("directory", root)

@@ -574,8 +574,8 @@ final class LogLoader implements SegmentLoad.Sink {
     }
 
     @Override
-    public boolean mayBeTornAt(long offset) throws IOException {
-        return UnflushedDamage.endOffset(disk, directory, offset) == offset;
+    public boolean mayBeTornAt(long offset, SegmentLoad.Verified verified) throws IOException {
+        return UnflushedDamage.endOffset(disk, directory, offset, verified) == offset;
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.kagami.log.repair.Survey.Kind;
 import io.kagami.log.repair.Survey.Part;
 import io.kagami.log.segment.BatchScan;
 import io.kagami.log.segment.FileNames;
+import io.kagami.log.segment.SegmentLoad.Verified;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
@@ -41,6 +42,11 @@ final class UnflushedDamage {
 
     /** The end offset of the last corruption that precedes every torn write, or else the recovery point. */
     static long endOffset(Disk disk, Path directory, long recoveryPoint) throws IOException {
+        return endOffset(disk, directory, recoveryPoint, Verified.NOTHING);
+    }
+
+    /** The same, without reading the verified bytes again. */
+    static long endOffset(Disk disk, Path directory, long recoveryPoint, Verified verified) throws IOException {
         NavigableSet<Long> bases = LogLoader.segmentBases(disk.list(directory));
         long end = recoveryPoint;
         for (long base : bases) {
@@ -50,7 +56,13 @@ final class UnflushedDamage {
             }
             try (DiskFile file = disk.openReadOnly(FileNames.of(directory, base, FileNames.LOG), false)) {
                 long size = file.size();
-                Survey survey = new Survey(file::read, size, base, Math.min(next, base + LogRescue.INDEXABLE_OFFSETS))
+                Verified skipped = verified.baseOffset() == base ? verified : new Verified(base, 0, base);
+                Survey survey = new Survey(
+                                file::read,
+                                size,
+                                skipped.endOffset(),
+                                Math.min(next, base + LogRescue.INDEXABLE_OFFSETS))
+                        .from(skipped.bytes())
                         .run(true, batch -> {}, Pace.UNLIMITED);
                 for (Part part : survey.parts()) {
                     if (part.kind() == Kind.DAMAGED && part.endOffset() > Math.max(recoveryPoint, part.startOffset())) {

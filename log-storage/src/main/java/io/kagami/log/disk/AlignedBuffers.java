@@ -61,7 +61,7 @@ final class AlignedBuffers {
         return copy;
     }
 
-    private synchronized Optional<WriteBuffer> take(int bytes, int skew) {
+    synchronized Optional<WriteBuffer> take(int bytes, int skew) {
         if (bytes > ARENA_BYTES - skew) {
             return Optional.empty();
         }

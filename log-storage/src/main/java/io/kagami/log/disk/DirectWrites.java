@@ -63,6 +63,10 @@ final class DirectWrites {
         }
     }
 
+    boolean isSupported() {
+        return supported;
+    }
+
     /** Opens the file for direct reads, or for ordinary ones where those are not supported. */
     FileChannel openForReads(Path file) throws IOException {
         if (supported) {

@@ -22,6 +22,11 @@ public interface DiskFile extends Closeable {
         return channel().read(target, position);
     }
 
+    /** Memory for fast direct reads, which the caller must release. Empty unless the file is large and mostly outside the page cache. */
+    default Optional<WriteBuffer> bufferIfCold(int bytes) throws IOException {
+        return Optional.empty();
+    }
+
     /** Returns a new buffer, with fewer bytes if the file ends. */
     default ByteBuffer readUpTo(int bytes, long position) throws IOException {
         ByteBuffer target = ByteBuffer.allocate(bytes);

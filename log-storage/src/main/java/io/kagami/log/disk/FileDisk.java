@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.channels.FileChannel.MapMode;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -25,6 +26,9 @@ public final class FileDisk implements Disk {
 
     /** Beside the log of a segment there are two mapped indexes. */
     private static final int MAPPINGS_PER_FILE = 2;
+
+    private static final int COLD_BYTES_MIN = 16 << 20;
+    private static final int CACHE_SAMPLES = 8;
 
     private static final Path MAPPINGS_MAX = Path.of("/proc/sys/vm/max_map_count");
 
@@ -242,6 +246,24 @@ public final class FileDisk implements Disk {
         @Override
         public Optional<WriteBuffer> writeUncached(ByteBuffer source, long position) throws IOException {
             return disk.directWrites(path.getParent().getParent()).append(this, source, position);
+        }
+
+        @Override
+        public Optional<WriteBuffer> bufferIfCold(int bytes) throws IOException {
+            return size() >= COLD_BYTES_MIN
+                            && disk.directWrites(path.getParent().getParent()).isSupported()
+                            && !isMostlyCached()
+                    ? disk.alignedBuffers.take(bytes, 0)
+                    : Optional.empty();
+        }
+
+        private boolean isMostlyCached() throws IOException {
+            long step = size() / CACHE_SAMPLES;
+            int cached = 0;
+            for (int i = 0; i < CACHE_SAMPLES; i++) {
+                cached += channel.map(MapMode.READ_ONLY, i * step + step / 2, 1).isLoaded() ? 1 : 0;
+            }
+            return 2 * cached >= CACHE_SAMPLES;
         }
 
         @Override

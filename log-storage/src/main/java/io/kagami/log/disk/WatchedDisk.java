@@ -152,6 +152,11 @@ public final class WatchedDisk implements Disk {
         }
 
         @Override
+        public Optional<WriteBuffer> bufferIfCold(int bytes) throws IOException {
+            return watch.call("mincore", path(), () -> file.bufferIfCold(bytes));
+        }
+
+        @Override
         public void truncate(long size) throws IOException {
             run("truncation", path(), () -> file.truncate(size));
         }

@@ -38,6 +38,7 @@ public final class Survey {
     private final HeaderDigest.Builder digest = new HeaderDigest.Builder();
     private final ByteBuffer window = ByteBuffer.allocate(BatchScan.WINDOW_BYTES);
     private long nextOffset;
+    private long startPosition;
     /** The last valid batch, which the next one can still reveal as misplaced; null after damage. */
     private Part held;
 
@@ -52,10 +53,16 @@ public final class Survey {
         this.endOffset = endOffset;
     }
 
+    /** Leaves out the bytes before a batch. The constructor's base offset must then be the end offset of those bytes. */
+    public Survey from(long position) {
+        startPosition = position;
+        return this;
+    }
+
     /** @param checkCrc false reads only the headers, which tells whether there is structural damage but not its extent */
     public Survey run(boolean checkCrc, Visitor visitor, Pace pace) throws IOException, Pace.Stopped {
-        long paced = 0;
-        for (long position = 0; position < limit; ) {
+        long paced = startPosition;
+        for (long position = startPosition; position < limit; ) {
             BatchScan scan = new BatchScan(file, position, limit, window);
             while (scan.next() && (!checkCrc || scan.crcValid()) && accept(scan)) {
                 digest.add(scan.header(), scan.at(), scan.position());

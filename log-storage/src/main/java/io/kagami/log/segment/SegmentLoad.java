@@ -27,12 +27,17 @@ public final class SegmentLoad {
         Aborted onBatch(BatchScan batch) throws IOException;
 
         /** Whether a crash explains the invalid bytes at this offset. It is asked before they are truncated. */
-        default boolean mayBeTornAt(long offset) throws IOException {
+        default boolean mayBeTornAt(long offset, Verified verified) throws IOException {
             return true;
         }
 
         /** The segment is about to lose its bytes from this position on, where the log has this offset. */
         default void beforeTruncation(long baseOffset, long position, long offset) throws IOException {}
+    }
+
+    /** The intact start of a segment. It ends before the last valid batch, which the bytes after it can still reveal as misplaced. */
+    public record Verified(long baseOffset, long bytes, long endOffset) {
+        public static final Verified NOTHING = new Verified(-1, 0, -1);
     }
 
     /**
@@ -69,9 +74,13 @@ public final class SegmentLoad {
     public Loaded load(long baseOffset, long nextOffset, Mode mode) throws IOException {
         ChecksumRecovery checksum = new ChecksumRecovery(disk, directory, baseOffset);
         Segment segment = Segment.open(disk, directory, baseOffset, settings, mode.growing(), nowMs);
-        try (AbortedRecovery aborted = new AbortedRecovery(disk, directory, segment)) {
-            IndexCheck check = new IndexCheck(segment);
-            Loaded scanned = scan(segment, Math.max(baseOffset, nextOffset), mode, check, aborted, checksum);
+        try (AbortedRecovery aborted = new AbortedRecovery(disk, directory, segment);
+                SegmentReader direct = mode.checkCrc()
+                        ? SegmentReader.ifCold(disk, segment.log()).orElse(null)
+                        : null) {
+            IndexCheck check = new IndexCheck(segment, mode.growing());
+            BatchScan.Source file = direct == null ? segment.log()::read : direct::readOrFail;
+            Loaded scanned = scan(segment, file, Math.max(baseOffset, nextOffset), mode, check, aborted, checksum);
             if (!check.fits()) {
                 Segment stale = segment;
                 segment = null; // The rebuild releases it, also if it fails.
@@ -94,6 +103,7 @@ public final class SegmentLoad {
 
     private Loaded scan(
             Segment segment,
+            BatchScan.Source file,
             long nextOffset,
             Mode mode,
             IndexCheck check,
@@ -101,12 +111,12 @@ public final class SegmentLoad {
             ChecksumRecovery checksum)
             throws IOException {
         long fileBytes = segment.log().size();
-        BatchScan scan =
-                new BatchScan(segment.log()::read, 0, Math.min(fileBytes, Integer.MAX_VALUE), BatchScan.threadWindow());
+        BatchScan scan = new BatchScan(file, 0, Math.min(fileBytes, Integer.MAX_VALUE), BatchScan.threadWindow());
         long end = nextOffset;
         int flushed = 0;
         long gap = 0;
         AbortedCursor verified = checksum.coversAborts() ? new AbortedCursor(segment) : null;
+        Verified intact = Verified.NOTHING;
         String fault = null;
         while (scan.next()) {
             fault = fault(segment, scan, end, mode);
@@ -116,6 +126,7 @@ public final class SegmentLoad {
             if (fault != null) {
                 break;
             }
+            intact = new Verified(segment.baseOffset(), scan.position(), end);
             gap = scan.baseOffset() - end;
             checksum.onBatch(scan);
             Aborted ended = sink.onBatch(scan);
@@ -134,7 +145,7 @@ public final class SegmentLoad {
         fault = fault == null ? scan.fault() : fault;
         int valid = Math.toIntExact(scan.position());
         if (valid < fileBytes
-                && (!mode.cut() || end < mode.forcedTo() || (mode.checkCrc() && !sink.mayBeTornAt(end)))) {
+                && (!mode.cut() || end < mode.forcedTo() || (mode.checkCrc() && !sink.mayBeTornAt(end, intact)))) {
             throw new Damage(segment.path() + " is damaged at position " + valid + ", offset " + end + ": "
                     + (fault == null ? "torn batch" : fault));
         }
@@ -149,17 +160,20 @@ public final class SegmentLoad {
     }
 
     private static String fault(Segment segment, BatchScan scan, long nextOffset, Mode mode) throws IOException {
-        String at = "batch with base offset " + scan.baseOffset() + " at position " + scan.position() + ": ";
         if (scan.baseOffset() < nextOffset) {
-            return at + "it should start at or above offset " + nextOffset;
+            return at(scan) + "it should start at or above offset " + nextOffset;
         }
         if (scan.lastOffset() - segment.baseOffset() > Integer.MAX_VALUE) {
-            return at + "it lies more than 2^31-1 offsets above the segment's base offset";
+            return at(scan) + "it lies more than 2^31-1 offsets above the segment's base offset";
         }
         if (mode.checkCrc() && !scan.crcValid()) {
-            return at + "its checksum does not fit its bytes";
+            return at(scan) + "its checksum does not fit its bytes";
         }
         return null;
+    }
+
+    private static String at(BatchScan scan) {
+        return "batch with base offset " + scan.baseOffset() + " at position " + scan.position() + ": ";
     }
 
     private Segment rebuildIndexes(Segment old, int valid, Mode mode) throws IOException {
@@ -199,21 +213,31 @@ public final class SegmentLoad {
         private final OffsetIndex offsets;
         private final TimeIndex times;
         private final int interval;
+        private final boolean growing;
         private int offsetEntry;
         private int timeEntry;
         private long lastEntryPosition;
         private long lastTimeEntryMs = -1;
         private boolean fits = true;
 
-        IndexCheck(Segment segment) {
+        IndexCheck(Segment segment, boolean growing) {
+            this.growing = growing;
             this.segment = segment;
             this.offsets = segment.offsets();
             this.times = segment.times();
             this.interval = segment.settings().indexIntervalBytes();
         }
 
-        void onBatch(BatchScan scan) {
+        void onBatch(BatchScan scan) throws IOException {
             long position = scan.position();
+            if (growing && fits()) {
+                // A kill leaves batches that are not indexed yet, and a rebuild would read the whole segment again.
+                segment.note(
+                        scan.baseOffset(), scan.lastOffset(), scan.maxTimestamp(), (int) position, scan.sizeInBytes());
+                offsetEntry = offsets.count();
+                timeEntry = times.count();
+                return;
+            }
             boolean entry = offsetEntry < offsets.count() && offsets.position(offsetEntry) == position;
             segment.noteIndexed(
                     scan.baseOffset(),

@@ -1,8 +1,8 @@
-package io.kagami.log.repair;
+package io.kagami.log.segment;
 
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
-import io.kagami.log.segment.BatchScan;
+import io.kagami.log.disk.WriteBuffer;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,18 +20,36 @@ public final class SegmentReader implements BatchScan.Source, Closeable {
     private static final ThreadLocal<ByteBuffer> CHUNK = ThreadLocal.withInitial(
             () -> ByteBuffer.allocateDirect(CHUNK_BYTES + BLOCK_BYTES).alignedSlice(BLOCK_BYTES));
 
-    private final ByteBuffer chunk = CHUNK.get().limit(0);
+    private final Optional<WriteBuffer> borrowed;
+    private final ByteBuffer chunk;
     private DiskFile file;
     private long size;
     private long chunkPosition;
     private IOException failure;
 
     public SegmentReader(Disk disk, Path path) throws IOException {
+        this(disk, path, Optional.empty());
+    }
+
+    private SegmentReader(Disk disk, Path path, Optional<WriteBuffer> borrowed) throws IOException {
+        this.borrowed = borrowed;
+        this.chunk = borrowed.map(WriteBuffer::bytes).orElseGet(CHUNK::get).limit(0);
         try {
             size = disk.size(path);
             file = disk.openReadOnly(path, true);
         } catch (NoSuchFileException missing) {
             size = 0;
+        }
+    }
+
+    /** A reader for a file that is read faster without the page cache. */
+    static Optional<SegmentReader> ifCold(Disk disk, DiskFile file) throws IOException {
+        Optional<WriteBuffer> buffer = file.bufferIfCold(CHUNK_BYTES);
+        try {
+            return buffer.isEmpty() ? Optional.empty() : Optional.of(new SegmentReader(disk, file.path(), buffer));
+        } catch (IOException | RuntimeException e) {
+            buffer.ifPresent(WriteBuffer::release);
+            throw e;
         }
     }
 
@@ -62,6 +80,15 @@ public final class SegmentReader implements BatchScan.Source, Closeable {
         return bytes;
     }
 
+    /** As {@link #read}, but a read error is thrown. */
+    int readOrFail(ByteBuffer target, long position) throws IOException {
+        int bytes = read(target, position);
+        if (failure != null) {
+            throw failure;
+        }
+        return bytes;
+    }
+
     private void load(long position) {
         chunkPosition = position;
         int wanted = (int) Math.min(CHUNK_BYTES, size - position);
@@ -80,6 +107,7 @@ public final class SegmentReader implements BatchScan.Source, Closeable {
 
     @Override
     public void close() throws IOException {
+        borrowed.ifPresent(WriteBuffer::release);
         if (file != null) {
             file.close();
         }
