@@ -111,7 +111,12 @@ final class LogCleaning {
         if (hasEvicted()) {
             return view.evicted().sizeInBytes() + range.cleanBytes() + range.cleanableBytes();
         }
-        return range.isDue(policy.minDirtyRatio()) ? range.cleanableBytes() : 0;
+        // If the segments after the dirty ones reach the limit by themselves, the compaction can save nothing.
+        long laterBytes = view.sizeInBytes() - range.cleanBytes() - range.cleanableBytes();
+        return range.isDue(policy.minDirtyRatio())
+                        && laterBytes < log.options().retention().bytes()
+                ? range.cleanableBytes()
+                : 0;
     }
 
     /** See {@link PartitionLog#compact}. */
