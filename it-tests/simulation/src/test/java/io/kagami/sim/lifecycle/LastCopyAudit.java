@@ -89,6 +89,10 @@ final class LastCopyAudit {
     private boolean wasOnlyCompacted;
     private boolean hadOffset;
     private List<?> observed = List.of();
+    private Map<String, String> sourceConfigs = Map.of();
+
+    /** The source's end offset when it got its present configs. */
+    private long configuredAt;
 
     LastCopyAudit(LifecycleWorld world, ManagedTopic topic, Applications reader, Consumer<Fate> fates) {
         this.world = world;
@@ -154,9 +158,40 @@ final class LastCopyAudit {
                     .forEach(served::add);
         }
         if (topic.exists()) {
+            acceptIfHarmless(visible, log.start());
             hadOffset = world.mirror.committed(ManagedTopic.GROUP, topic.name, 0) >= 0;
         } else {
             checkOldCopy();
+        }
+    }
+
+    /**
+     * A change needs no operator at a moment when Kagami has all records from before it, and it would remove none of them. The only size limit in use
+     * is smaller than a batch, so a new retention qualifies only for an empty log.
+     */
+    private void acceptIfHarmless(List<ReplicaLog.Stored> visible, long startOffset) {
+        if (!topic.configs().equals(sourceConfigs)) {
+            sourceConfigs = Map.copyOf(topic.configs());
+            configuredAt = topic.log.end;
+        }
+        List<RecordBatch> batches =
+                visible.stream().map(ReplicaLog.Stored::header).toList();
+        long endOffset = batches.isEmpty()
+                ? startOffset
+                : batches.get(batches.size() - 1).nextOffset();
+        if (acceptedConfigs.contains(sourceConfigs) || endOffset < configuredAt || !image().mirrored()) {
+            return;
+        }
+        List<Row> present = rows(batches).stream()
+                .filter(row -> row.offset() >= startOffset)
+                .toList();
+        Set<String> keys = new HashSet<>();
+        if (present.isEmpty()) {
+            acceptedConfigs.add(sourceConfigs);
+        } else if (topic.has("compact")
+                && present.stream().allMatch(row -> row.value() != null && keys.add(row.key()))
+                && acceptedConfigs.add(Map.of(ManagedTopic.POLICY, "compact"))) {
+            world.simulated.note("EVENT", "compaction would remove none of " + present + " in " + partition);
         }
     }
 
