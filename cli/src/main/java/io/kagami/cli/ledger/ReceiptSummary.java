@@ -13,6 +13,7 @@ import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Ledger;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.ledger.Receipt.PartitionReceipt;
+import io.kagami.protocol.records.RegistryTopics;
 import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.Notice;
@@ -103,10 +104,10 @@ public final class ReceiptSummary {
 
     /** A receipt stores no command, because that needs the reader's connection options. */
     static Optional<Notice> registryWarning(Receipt receipt) {
-        Notice warning = StatusCode.REGISTRY_IDS_AT_RISK.of(receipt.topic());
-        return receipt.differenceCodes().stream().anyMatch(code -> code.code().equals(warning.code()))
-                ? Optional.of(warning)
-                : Optional.empty();
+        return receipt.differenceCodes().stream()
+                .filter(code -> code.code().equals(StatusCode.REGISTRY_NOT_READY.name()))
+                .findFirst()
+                .map(code -> RegistryTopics.notReady(receipt.topic(), !code.consequence().isSevere()));
     }
 
     /** Reads the last receipt of each selected topic. */
@@ -187,7 +188,7 @@ public final class ReceiptSummary {
         Findings findings = answer.findings();
         warnings.forEach(findings::addWarning);
         notes.stream()
-                .filter(note -> !note.kind().equals(StatusCode.REGISTRY_IDS_AT_RISK.name()))
+                .filter(note -> !note.kind().equals(StatusCode.REGISTRY_NOT_READY.name()))
                 .filter(note -> !findings.hasWarning(note.kind(), note.text()))
                 .sorted(Comparator.comparing(Note::consequence))
                 .forEach(note -> {

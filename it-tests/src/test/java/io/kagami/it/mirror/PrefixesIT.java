@@ -144,7 +144,7 @@ class PrefixesIT {
                 SOON, () -> assertThat(mirrors("plan us --json --mirror-config " + file(toUs.bootstrap(), "us."))
                                 .ok()
                                 .out())
-                        .contains(StatusCode.PREFIX_SHARED_GROUPS.name(), StatusCode.PREFIX_OPEN.name())
+                        .contains(StatusCode.PREFIX_EFFECT.name(), StatusCode.PREFIX_OPEN.name())
                         .doesNotContain(StatusCode.CUT_RECOMMENDED.name()));
         mirrors("create us --mirror-config " + file(toUs.bootstrap(), "us.")).ok();
         awaitCopy(us, "us.");
@@ -221,7 +221,7 @@ class PrefixesIT {
     void oneSourceFailsOverAndIsRestoredWhileTheOtherContinues() {
         us.kill(1);
         assertThat(mirrors("failover us --topics all --yes --json").ok().out())
-                .contains(StatusCode.PREFIX_STAYS.name());
+                .contains(StatusCode.PREFIX_EFFECT.name());
         Fill.one(kagami.bootstrap(), "us.orders");
         Fill.one(eu.bootstrap(), ORDERS);
         commit(eu, 3);

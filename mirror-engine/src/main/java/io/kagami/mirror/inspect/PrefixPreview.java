@@ -39,10 +39,13 @@ record PrefixPreview(MirrorContext mirror, List<String> topics) {
                         .filter(topic -> StreamsTopics.isChangelog(topic) || StreamsTopics.isRepartition(topic))
                         .map(mirror.config().prefix()::strip)
                         .toList(),
-                StatusCode.PREFIX_STREAMS::of);
+                names -> effect(
+                                "Kafka Streams does not find its internal topics, so its applications cannot resume here with their state")
+                        .with("topics", names)
+                        .with("advice", "Use no prefix for a standby, or add these topics to topics.exclude"));
         return localGroups().thenApply(local -> {
             if (local == null) {
-                findings.add(FindingKind.GROUPS.of(Severity.UNKNOWN, StatusCode.PREFIX_GROUPS_UNKNOWN.of()));
+                findings.add(FindingKind.GROUPS.of(Severity.UNKNOWN, effect("the source's groups keep their IDs, which could not be compared with this cluster's")));
             } else {
                 warn(
                         findings,
@@ -52,10 +55,17 @@ record PrefixPreview(MirrorContext mirror, List<String> topics) {
                                 .filter(mirror.config().syncs().groups()::matches)
                                 .map(Printable::of)
                                 .toList(),
-                        StatusCode.PREFIX_SHARED_GROUPS::of);
+                        names -> effect(
+                                        "groups keep their IDs, so each of these becomes one group with the offsets of both clusters")
+                                .with("groups", names)
+                                .with("advice", "If they are different applications, add them to groups.exclude"));
             }
             return findings;
         });
+    }
+
+    private Notice effect(String text) {
+        return StatusCode.PREFIX_EFFECT.of(mirror.config().prefix().text(), text);
     }
 
     private List<String> openTopics() {

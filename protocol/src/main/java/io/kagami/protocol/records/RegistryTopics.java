@@ -1,5 +1,8 @@
 package io.kagami.protocol.records;
 
+import io.kagami.protocol.status.Consequence;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
@@ -35,5 +38,13 @@ public final class RegistryTopics {
 
     private static ByteBuffer ascii(String text) {
         return ByteBuffer.wrap(text.getBytes(StandardCharsets.US_ASCII)).asReadOnlyBuffer();
+    }
+
+    /** What a registry needs before it starts on a topic that has become writable. A drain loses no schema. */
+    public static Notice notReady(String topic, boolean drained) {
+        return drained
+                ? Consequence.DIFFERS.mark(
+                        StatusCode.REGISTRY_NOT_READY.of(topic, "has a control record at its end after the drain"))
+                : StatusCode.REGISTRY_NOT_READY.of(topic, "can give the IDs of lost schemas to new ones");
     }
 }

@@ -282,8 +282,6 @@ public enum Remedy {
             "To refill a topic of the source, consume its records here and produce them there; see docs/mirror/prefixes.md"),
     PROTECT_PREFIX(
             "Unless that is intended, use an authorizer, and allow their readers with a PREFIXED ACL< for {prefix}>"),
-    KEEP_NAMES("Use no prefix for a standby, or add these topics to topics.exclude"),
-    EXCLUDE_SHARED_GROUPS("If they are different applications, add them to groups.exclude"),
     DELETE_TOPIC(
             "If the topics are unrelated, copy the source's with a mirror that has topics.prefix. If the source topic was recreated by mistake, fail back as in docs/mirror/failback.md",
             new Destructive(

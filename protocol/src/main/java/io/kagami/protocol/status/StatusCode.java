@@ -173,13 +173,9 @@ public enum StatusCode {
             Remedy.STORE_OFFSET_GAP),
 
     // Schema registries
-    REGISTRY_IDS_AT_RISK(
+    REGISTRY_NOT_READY(
             LOSES,
-            "the schema registry of {name} can give the IDs of lost schemas to new ones, and Karapace does not start without a new record",
-            Remedy.SKIP_SCHEMA_IDS),
-    REGISTRY_DRAINED(
-            DIFFERS,
-            "{name} ends with a control record after the drain, and Karapace does not start without a new record",
+            "the schema registry of {name} {reason}, and Karapace does not start without a new record",
             Remedy.SKIP_SCHEMA_IDS),
     REGISTRY_TAIL(
             DIFFERS,
@@ -393,7 +389,6 @@ public enum StatusCode {
             "these source topics are not mirrored, because they look like MirrorMaker's copies of this cluster's topics: {topics}",
             Remedy.EXCLUDE_COPIES),
     PREFIX_MISSING(DIFFERS, "the topics of this mirror begin with {prefix}, and a command takes their full names"),
-    PREFIX_STAYS(DIFFERS, "the topics keep the prefix {prefix}, so applications must use it in their topic names"),
     PREFIX_READ_ONLY(
             DIFFERS,
             "a mirror with topics.prefix never writes to its source, so it cannot forward, push, hand over or undo",
@@ -402,15 +397,7 @@ public enum StatusCode {
             DIFFERS,
             "a mirror with a prefix syncs no ACLs, and every client of this cluster could use these topics: {topics}",
             Remedy.PROTECT_PREFIX),
-    PREFIX_STREAMS(
-            DIFFERS,
-            "Kafka Streams does not find its internal topics under a prefix, so its applications cannot resume here with their state: {topics}",
-            Remedy.KEEP_NAMES),
-    PREFIX_SHARED_GROUPS(
-            DIFFERS,
-            "these groups of the source exist on this cluster too, and each becomes one group with the offsets of both: {groups}",
-            Remedy.EXCLUDE_SHARED_GROUPS),
-    PREFIX_GROUPS_UNKNOWN(DIFFERS, "this cluster's groups could not be compared with the source's"),
+    PREFIX_EFFECT(DIFFERS, "with the prefix {prefix}, {effect}<: {topics}><: {groups}><. {advice}>"),
     VENDOR_TOPICS(DIFFERS, "named like a vendor's internal topic", Remedy.EXCLUDE_TOPICS),
     TOPIC_NAMES_TAKEN(
             DIFFERS,

@@ -96,6 +96,8 @@ public final class StatusHelp {
                 "Check the bandwidth to the source. The config priority.topics lets topics go first.";
             case STALL_NO_DATA -> "Check the limits of sources in docs/mirror/set-up.md#sources.";
 
+            case PREFIX_EFFECT ->
+                "A prefix changes the names of topics, but not the IDs of groups. See docs/mirror/prefixes.md.";
             case CONFIG_HELD -> "The source has shortened its retention or changed its cleanup policy.";
             case CONFIGS_WERE_DENIED -> "Check that the mirror's principal has DESCRIBE_CONFIGS on the source's topic.";
             case GROUPS_SKIPPED, GROUPS_AHEAD ->

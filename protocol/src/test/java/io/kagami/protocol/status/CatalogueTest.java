@@ -26,6 +26,7 @@ class CatalogueTest {
             StatusCode.CUT_TOPIC_HIDDEN,
             StatusCode.OFFSET_GAP_BLOCKS_PUSH,
             StatusCode.PARTITIONS_REMOVED,
+            StatusCode.PREFIX_EFFECT,
             StatusCode.EPOCH_TOO_HIGH,
             StatusCode.EPOCH_OUT_OF_ORDER,
             StatusCode.FETCH_UNSUPPORTED,

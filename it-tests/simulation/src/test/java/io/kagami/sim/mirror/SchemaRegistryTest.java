@@ -11,6 +11,8 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.records.RegistryTopics;
+import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.mirror.Operator.CliResult;
@@ -106,13 +108,13 @@ class SchemaRegistryTest {
     void thePrintedCommandSkipsTheLostIdsSoThatTheirSchemasCanReturn() {
         simulate("prod.schemas", () -> {
             assertThat(world.operator.stop("all", Permit.DRY_RUN).notices())
-                    .contains(StatusCode.REGISTRY_IDS_AT_RISK.of("prod.schemas"));
+                    .contains(RegistryTopics.notReady("prod.schemas", false));
             assertThat(failOver().notices())
-                    .filteredOn(notice -> notice.is(StatusCode.REGISTRY_IDS_AT_RISK))
-                    .containsExactly(StatusCode.REGISTRY_IDS_AT_RISK.of("prod.schemas"));
+                    .filteredOn(notice -> notice.is(StatusCode.REGISTRY_NOT_READY))
+                    .containsExactly(RegistryTopics.notReady("prod.schemas", false));
             assertThat(world.operator.receipts())
                     .filteredOn(receipt -> receipt.differenceCodes().stream()
-                            .anyMatch(code -> code.code().equals(StatusCode.REGISTRY_IDS_AT_RISK.name())))
+                            .anyMatch(code -> code.code().equals(StatusCode.REGISTRY_NOT_READY.name())))
                     .extracting(Receipt::topic)
                     .containsExactly("prod.schemas");
             assertThat(world.operator
@@ -149,7 +151,7 @@ class SchemaRegistryTest {
     @Test
     void schemasAreNotAppendedUncheckedWhateverTheTopicIsCalled() {
         simulate("store", () -> {
-            assertThat(codes(failOver().notices())).doesNotContain(StatusCode.REGISTRY_IDS_AT_RISK);
+            assertThat(codes(failOver().notices())).doesNotContain(StatusCode.REGISTRY_NOT_READY);
             register("refunds");
             world.await("the append is refused", () -> codes(append()).contains(StatusCode.TAIL_NOT_SAVED));
             assertThat(salvageSchemas().exitCode()).isEqualTo(1);
@@ -161,9 +163,10 @@ class SchemaRegistryTest {
     @Test
     void thePrintedCommandPutsARecordAfterTheControlRecordOfADrain() {
         simulate("_schemas", () -> {
-            assertThat(codes(ok(world.operator.drain("all", 60_000)).notices()))
-                    .contains(StatusCode.REGISTRY_DRAINED)
-                    .doesNotContain(StatusCode.REGISTRY_IDS_AT_RISK);
+            assertThat(ok(world.operator.drain("all", 60_000)).notices())
+                    .filteredOn(notice -> notice.is(StatusCode.REGISTRY_NOT_READY))
+                    .map(Consequence::of)
+                    .containsOnly(Consequence.DIFFERS);
             assertThat(records()).extracting(Record::offset).doesNotContain(endOffset(schemas) - 1);
             assertThat(skipIds().exitCode()).isZero();
             assertThat(records()).extracting(Record::offset).contains(endOffset(schemas) - 1);

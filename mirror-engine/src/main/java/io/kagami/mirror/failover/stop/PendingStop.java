@@ -261,7 +261,8 @@ final class PendingStop {
                 .flatMap(topic -> registryNotice(topic).stream())
                 .forEach(operation::warn);
         if (!mirror.config().prefix().isEmpty() && !topics.isEmpty()) {
-            operation.warn(StatusCode.PREFIX_STAYS.of(mirror.config().prefix().text()));
+            operation.warn(StatusCode.PREFIX_EFFECT.of(
+                    mirror.config().prefix().text(), "which the topics keep, applications must change their topic names"));
         }
         if (options.drains() || (operation.request().isDryRun() && source.isReachable())) {
             mirror.whenDone(Upstream.read(mirror, source), upstream -> {

@@ -4,7 +4,6 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.protocol.records.RegistryTopics;
 import io.kagami.protocol.status.Notice;
-import io.kagami.protocol.status.StatusCode;
 import java.util.Optional;
 
 /** What a schema registry needs before it starts on a topic that has become writable. */
@@ -18,7 +17,6 @@ public final class RegistryNotices {
 
     /** Even a failover at lag 0 gets the warning, because the source's registry can go on issuing IDs. */
     static Optional<Notice> afterStop(MirrorContext mirror, LocalTopic topic, boolean drained) {
-        StatusCode code = drained ? StatusCode.REGISTRY_DRAINED : StatusCode.REGISTRY_IDS_AT_RISK;
-        return isRegistry(mirror, topic) ? Optional.of(code.of(topic.name())) : Optional.empty();
+        return isRegistry(mirror, topic) ? Optional.of(RegistryTopics.notReady(topic.name(), drained)) : Optional.empty();
     }
 }
