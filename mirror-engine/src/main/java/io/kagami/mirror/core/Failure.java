@@ -31,4 +31,8 @@ public record Failure(Notice cause, boolean permanent, boolean realign, boolean 
     public static Failure permanent(Notice cause) {
         return new Failure(cause, true, false, false);
     }
+
+    public Failure withCause(Notice other) {
+        return new Failure(other, permanent, realign, endless);
+    }
 }

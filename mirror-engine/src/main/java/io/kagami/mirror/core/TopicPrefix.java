@@ -1,5 +1,6 @@
 package io.kagami.mirror.core;
 
+import io.kagami.protocol.status.Notice;
 import java.util.Optional;
 
 /**
@@ -42,6 +43,11 @@ public record TopicPrefix(String text) {
                         && !localName.startsWith(INTERNAL, text.length())
                 ? Optional.of(localName.substring(text.length()))
                 : Optional.empty();
+    }
+
+    /** A mirror with a prefix refuses an undo, so its notices must not offer one. */
+    public Notice adapt(Notice notice) {
+        return isEmpty() ? notice : notice.withoutUndo();
     }
 
     /** Removes the prefix if the name has it. */

@@ -284,7 +284,7 @@ public final class ReadinessCheck {
                 .forEach(topic -> findings.add(FindingKind.NOT_MIRRORED.of(
                         Severity.ERROR,
                         topic.name(),
-                        StatusCode.TOPIC_RECREATED.of(source.topicId(topic.name()), topic.sourceTopicId()))));
+                        mirror.config().prefix().adapt(StatusCode.TOPIC_RECREATED.of(source.topicId(topic.name()), topic.sourceTopicId())))));
         Findings deleted = new Findings();
         List<LocalTopic> remaining = new ArrayList<>();
         for (LocalTopic topic : active) {
@@ -293,7 +293,7 @@ public final class ReadinessCheck {
             boolean canFailOver = !forecast.assessment().refusals().containsKey(topic.name())
                     && !forecast.stalls().containsKey(topic.name());
             if (!exists && canFailOver && statuses.isDeletedOnSource(topic.name())) {
-                deleted.add(StatusCode.TOPIC_DELETED.of(), topic.name());
+                deleted.add(mirror.config().prefix().adapt(StatusCode.TOPIC_DELETED.of()), topic.name());
             } else {
                 remaining.add(topic);
             }

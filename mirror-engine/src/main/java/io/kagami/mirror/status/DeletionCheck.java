@@ -18,11 +18,7 @@ public interface DeletionCheck {
     record Deletion(MirrorPartition id, long startOffset, long endOffset, long sourceEnd) {}
 
     /** A deletion of these offsets that is neither retention nor a purge. The cause names any groups that it has passed, and their first unread offset. */
-    record Mistake(MirrorPartition id, Extent deleted, String cause, Map<String, Long> groups) {
-        public Mistake(MirrorPartition id, Extent deleted, String cause) {
-            this(id, deleted, cause, Map.of());
-        }
-
+    record Mistake(MirrorPartition id, Extent deleted, String cause, Map<String, Long> groups, boolean undoable) {
         public LedgerEntry entry(long nowMs, Optional<Salvaged> file) {
             return entry(nowMs, deleted.endOffset(), file.isPresent() ? "" : "; not salvaged", file);
         }
@@ -49,7 +45,7 @@ public interface DeletionCheck {
                             deleted.lastOffset(),
                             mark,
                             file.map(Salvaged::bytes).orElse(-1L),
-                            cause + outcome + "; the mirrors undo command brings them back",
+                            cause + outcome + (undoable ? "; the mirrors undo command brings them back" : ""),
                             file.orElse(null))
                     .withGroups(groups);
         }

@@ -81,6 +81,20 @@ public record Notice(String code, Map<String, String> values) {
         return new Notice(code, changed);
     }
 
+    /** For a mirror that cannot undo. A notice that does not offer an undo stays as it is. */
+    public Notice withoutUndo() {
+        return offersUndo() ? with(UndoAdvice.UNDOABLE, false) : this;
+    }
+
+    public boolean offersUndo() {
+        return !UndoAdvice.isRefused(values)
+                && (StatusCode.named(code)
+                                .map(StatusCode::template)
+                                .filter(UndoAdvice::isIn)
+                                .isPresent()
+                        || remedy().map(Remedy::template).filter(UndoAdvice::isIn).isPresent());
+    }
+
     /** Adds the code of the first cause, if there is one. Scripts rely on this notice's own code, so the cause does not replace it. */
     public Notice causedBy(List<Notice> causes) {
         return causes.isEmpty() ? this : with(CAUSE, causes.get(0).code());

@@ -28,7 +28,7 @@ final class Template {
     /** A complete command keeps its backticks, so that it is not wrapped. Any other is only mentioned. */
     static String fill(String template, Map<String, String> values, CommandContext context) {
         StringBuilder text = new StringBuilder();
-        String[] parts = template.split("`", -1);
+        String[] parts = UndoAdvice.adapt(template, values).split("`", -1);
         for (int i = 0; i < parts.length; i++) {
             String part = parts[i];
             text.append(

@@ -218,4 +218,16 @@ class CatalogueTest {
                 .allSatisfy(code -> assertThat(REMOVAL.split(row(code), 2)[0].split("`kagami(?! mirrors undo)", 2)[0])
                         .containsAnyOf("`kagami mirrors undo", "docs/mirror/undo.md", "docs/mirror/failback.md"));
     }
+
+    @Test
+    void everyOfferOfAnUndoCanBeLeftOut() {
+        CommandContext context = CommandContext.NONE.withMirror("m").withTopic("t");
+        assertThat(Stream.of(StatusCode.values())
+                        .map(code -> new Notice(code.name(), Map.of("mirror", "m", "topic", "t"))))
+                .filteredOn(notice -> notice.text(context).contains("mirrors undo"))
+                .isNotEmpty()
+                .allSatisfy(notice -> assertThat(notice.withoutUndo().text(context))
+                        .doesNotContain("undo")
+                        .containsAnyOf("mirrors accept", "retention.gap.policy"));
+    }
 }

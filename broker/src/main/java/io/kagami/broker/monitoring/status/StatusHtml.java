@@ -283,7 +283,7 @@ final class StatusHtml {
         }
         String command = CommandText.of("kagami mirrors kept {mirror}", mirror);
         endTable(kept.items().size() - KEPT_MAX, command);
-        html.add("<p>To undo or accept a change, begin with <code>{}</code></p>\n", command);
+        html.add("<p>To decide on a change, begin with <code>{}</code></p>\n", command);
     }
 
     private void failures(MirrorStatus mirror) {

@@ -80,7 +80,7 @@ record KeptList(String mirror, boolean allTopics, List<KeptItem> items, List<Not
                 .forEach(notes::add);
         if (items.stream().anyMatch(item -> item.expiry() == KeptItem.Expiry.STOPPED)) {
             notes.add(
-                    "So much of the mirror is affected at once that these changes do not expire. Undo or accept them.");
+                    "So much of the mirror is affected at once that these changes do not expire. Decide on each of them.");
         }
         if (items.stream().anyMatch(item -> item.expiresAtMs() >= 0)) {
             notes.add("After the time under UNTIL, Kagami accepts the change by itself and deletes the kept records.");

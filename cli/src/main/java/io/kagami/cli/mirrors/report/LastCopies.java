@@ -54,10 +54,20 @@ record LastCopies(MirrorDescription mirror, List<TopicSummary> topics) {
                         .map(TopicSummary::name));
     }
 
-    private static void rankMistake(Findings findings, StatusCode code, String what, Stream<String> concerned) {
+    private void rankMistake(Findings findings, StatusCode code, String what, Stream<String> concerned) {
         List<String> names = concerned.distinct().toList();
         if (!names.isEmpty()) {
-            findings.setUrgent(code.name(), TopicNotes.names(names) + ": " + what + "; undo or accept it");
+            findings.setUrgent(code.name(), TopicNotes.names(names) + ": " + what + "; " + advice(code));
         }
+    }
+
+    /** All topics of a mirror can be undone, or none. */
+    private String advice(StatusCode code) {
+        Stream<Notice> errors = topics.stream()
+                .flatMap(topic -> topic.failures().stream())
+                .flatMap(partition -> Stream.ofNullable(partition.error()));
+        boolean undoable = Stream.concat(errors, mirror.health().held().stream())
+                .anyMatch(notice -> notice.is(code) && notice.offersUndo());
+        return undoable ? "undo or accept it" : "refill the source, or accept it";
     }
 }

@@ -174,9 +174,14 @@ public final class DeletionReview implements DeletionCheck {
                                         id,
                                         new Removal.Extent(Collections.min(passed.values()), endOffset),
                                         cause(passed, Collections.min(passed.values())),
-                                        passed)
+                                        passed,
+                                        isUndoable())
                                 .passedEntry(mirror.executor().nowMs()));
             });
+        }
+
+        private boolean isUndoable() {
+            return mirror.config().prefix().isEmpty();
         }
 
         /** Kafka purges no topic that is only compacted, so a wrong policy was reverted. The readers of such a topic often have no group. */
@@ -187,7 +192,8 @@ public final class DeletionReview implements DeletionCheck {
             return CompletableFuture.completedFuture(Optional.of(new Mistake(
                     id,
                     new Removal.Extent(startOffset, endOffset),
-                    "the source deleted these offsets, although its cleanup.policy is compact")));
+                    "the source deleted these offsets, although its cleanup.policy is compact",
+ Map.of(), isUndoable())));
         }
 
         private boolean isOnlyCompacted() {
@@ -253,7 +259,7 @@ public final class DeletionReview implements DeletionCheck {
         private CompletableFuture<Optional<Mistake>> confirm(long firstUnread, String cause, Map<String, Long> passed) {
             CompletableFuture<?> read =
                     mirror.config().syncs().destructiveConfigs() ? configs.read(List.of(id.topic())) : DONE;
-            Mistake mistake = new Mistake(id, new Removal.Extent(startOffset, endOffset), cause, passed);
+            Mistake mistake = new Mistake(id, new Removal.Extent(startOffset, endOffset), cause, passed, isUndoable());
             return read.thenCompose(fresh -> despiteOutage(() -> losesRecordFrom(firstUnread)))
                     .thenApply(loses -> loses ? Optional.of(mistake) : Optional.empty());
         }

@@ -403,8 +403,9 @@ final class PartitionLifecycle implements LedPartition, AlignmentOwner, StateWri
     public void failed(Failure failure) {
         shared.fetchers().detach(fetch);
         double jitter = mirror.executor().jitter();
+        Failure adapted = failure.withCause(mirror.config().prefix().adapt(failure.cause()));
         states.submit(
-                state -> Lifecycle.onFailure(state, failure, mirror.options().retry(), jitter));
+                state -> Lifecycle.onFailure(state, adapted, mirror.options().retry(), jitter));
     }
 
     @Override

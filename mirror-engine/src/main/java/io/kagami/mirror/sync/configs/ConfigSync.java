@@ -231,7 +231,7 @@ public final class ConfigSync {
             differences.add(code.of(String.join(", ", placeholders)));
         }
         Function<String, Notice> held = change -> active
-                ? StatusCode.CONFIG_HELD.of(mirror.name(), topic, change)
+                ? mirror.config().prefix().adapt(StatusCode.CONFIG_HELD.of(mirror.name(), topic, change))
                 : StatusCode.CONFIG_NOT_APPLIED.of(change);
         inputs.source().ifPresent(last -> differences.addAll(baseline(inputs).differences(last, acceptsAll(), held)));
         HeldRecords reverted = reverted(inputs);
