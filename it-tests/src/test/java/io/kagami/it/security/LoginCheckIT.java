@@ -177,6 +177,37 @@ class LoginCheckIT {
         }
     }
 
+    @Test
+    @FullTier
+    void aFileIsTriedUnderThePrincipalMapAndThePrefix() throws Exception {
+        ca = new CertificateAuthority(dir, "ca");
+        try (Side kagami = new Side("renames-destination");
+                Side other = new Side("renames-source")) {
+            destination = kagami;
+            source = other;
+            startMirror("acls.principal.map", "User:app -> User:billing");
+            destination.setPassword("billing", "billing");
+            String billing = scram("billing").write(dir).toString();
+            assertThat(check("--as", billing)).as(output).containsEntry("User:billing", "PROVEN");
+            destination.setPassword("billing", "changed");
+            assertThat(check("--as", billing)).as(output).containsEntry("User:billing", "LOCKED_OUT");
+        }
+        try (Side kagami = new Side("prefix-destination");
+                Side other = new Side("prefix-source")) {
+            destination = kagami;
+            source = other;
+            startMirror("topics.prefix", "eu.");
+            destination.setPassword("app", "app");
+            String app = scram("app").write(dir).toString();
+            TestAcls.create(destination.admin, "ALLOW app READ TOPIC eu.orders");
+            assertThat(check("--as", app)).as(output).containsEntry("User:app", "LOCKED_OUT");
+            assertThat(codes()).containsExactly("CLIENT_RIGHTS_MISSING");
+            TestAcls.create(destination.admin, "ALLOW app WRITE TOPIC eu.orders");
+            assertThat(check("--as", app)).as(output).containsEntry("User:app", "PROVEN");
+            assertThat(codes()).isEmpty();
+        }
+    }
+
     private void compareRights() throws IOException {
         String bare = scram("app").write(dir).toString();
         for (String deny : List.of(
@@ -228,6 +259,14 @@ class LoginCheckIT {
     }
 
     private void startMirror() throws IOException {
+        startMirror(scram("mirror"));
+    }
+
+    private void startMirror(String key, String value) throws IOException {
+        startMirror(scram("mirror").with(key, value));
+    }
+
+    private void startMirror(ClientProperties config) throws IOException {
         Fill.create(source.plaintext, "orders", 1, Map.of());
         source.setPassword("mirror", "mirror");
         source.setPassword("app", "app");
@@ -245,10 +284,10 @@ class LoginCheckIT {
                 "ALLOW banned READ TOPIC orders",
                 "DENY banned ALL TOPIC *");
         assertThat(mirrors(
-                        "create", "--mirror-config", scram("mirror").write(dir).toString()))
+                        "create", "--mirror-config", config.write(dir).toString()))
                 .as(output)
                 .isZero();
-        assertThat(mirrors("start", "--topics", "orders")).as(output).isZero();
+        assertThat(mirrors("start", "--topics", ".*orders")).as(output).isZero();
     }
 
     private void checkUsers() {

@@ -82,4 +82,8 @@ public final class PrincipalMap {
     public boolean isNewName(String principal) {
         return targets.contains(principal);
     }
+
+    public List<String> newNames() {
+        return List.copyOf(targets);
+    }
 }

@@ -13,6 +13,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
 
@@ -29,7 +30,8 @@ public record LoginReport(
         boolean complete,
         boolean sourceAllowsAll,
         List<LoginMethod> methods,
-        List<LoginMethod> sourceMethods) {
+        List<LoginMethod> sourceMethods,
+        @Tag(0) Renames renames) {
     private static final String PRINCIPALS = "principals";
     private static final int NAMES_MAX = 20;
 
@@ -46,6 +48,24 @@ public record LoginReport(
      * @param importAgeMs null unless the user is imported
      */
     public record Login(String principal, State state, @Tag(0) Notice cause, @Tag(1) Long importAgeMs) {}
+
+    /**
+     * The names that differ from the source's.
+     *
+     * @param topicPrefix empty if the topics keep their names
+     * @param principals those that the principal map gives to another principal of the source
+     */
+    public record Renames(String topicPrefix, List<String> principals) {
+        public static final Renames NONE = new Renames("", List.of());
+    }
+
+    public LoginReport {
+        renames = Objects.requireNonNullElse(renames, Renames.NONE);
+    }
+
+    public LoginReport withRenames(Renames other) {
+        return new LoginReport(logins, complete, sourceAllowsAll, methods, sourceMethods, other);
+    }
 
     public long count(State state) {
         return logins.stream().filter(login -> login.state() == state).count();
@@ -78,7 +98,7 @@ public record LoginReport(
                 login -> all.merge(login.principal(), login, BinaryOperator.maxBy(Comparator.comparing(Login::state))));
         logins.forEach(login ->
                 all.merge(login.principal(), login, (attempt, known) -> stands(known, attempt) ? known : attempt));
-        return new LoginReport(List.copyOf(all.values()), complete, sourceAllowsAll, methods, sourceMethods);
+        return new LoginReport(List.copyOf(all.values()), complete, sourceAllowsAll, methods, sourceMethods, renames);
     }
 
     /** An inconclusive attempt does not refute a lock-out, and a file need not name all groups and transactional IDs of its application. */

@@ -19,6 +19,7 @@ import io.kagami.mirror.peer.Coordinators;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.security.LoginReport;
 import io.kagami.protocol.status.StatusCode;
 import java.time.InstantSource;
 import java.util.HashMap;
@@ -65,7 +66,7 @@ public record LoginCheck(Cluster cluster, NodeCalls calls, Coordinators coordina
                         executor);
         return check.thenCombineAsync(
                 review,
-                (checked, found) -> found.map(logins -> merge(checked, logins)).orElse(checked),
+                (checked, found) -> found.map(logins -> merge(checked, logins, MirrorConfig.stored(spec.configs()))).orElse(checked),
                 executor);
     }
 
@@ -83,11 +84,13 @@ public record LoginCheck(Cluster cluster, NodeCalls calls, Coordinators coordina
     }
 
     /** The review replaces the sync's warning about missing users. */
-    private static CheckClusterMirrorResponse merge(CheckClusterMirrorResponse checked, LoginReview review) {
+    private static CheckClusterMirrorResponse merge(CheckClusterMirrorResponse checked, LoginReview review, MirrorConfig config) {
         List<MirrorFinding> others = checked.findings().stream()
                 .filter(finding -> finding.notice() == null || !finding.notice().is(StatusCode.MISSING_CREDENTIALS))
                 .toList();
-        return checked.with(null, others).withLogins(review.report(), review.findings());
+        LoginReport.Renames renames = new LoginReport.Renames(
+                config.prefix().text(), config.syncs().principals().newNames());
+        return checked.with(null, others).withLogins(review.report().withRenames(renames), review.findings());
     }
 
     /** Empty if the broker does not respond, which the review reports. */

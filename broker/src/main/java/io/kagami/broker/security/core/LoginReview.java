@@ -140,7 +140,8 @@ public final class LoginReview {
                 complete || !applies(),
                 !source.authorizer(),
                 destination.offers().stream().map(LoginOffer::method).toList(),
-                Stream.concat(Stream.of(source.ownMethod()), methods.stream()).toList());
+                Stream.concat(Stream.of(source.ownMethod()), methods.stream()).toList(),
+                LoginReport.Renames.NONE);
     }
 
     private Login judge(String principal) {

@@ -31,11 +31,19 @@ record ClientRights(Map<String, Integer> operationsByResource) {
     private static final String GROUP = "group ";
     private static final String TRANSACTIONAL_ID = "transactional ID ";
 
-    /** A topic that the cluster lacks is left out. */
-    static ClientRights read(Wire wire, List<String> topics, Collection<String> groups, String transactionalId) {
+    /**
+     * A topic that the cluster lacks is left out.
+     *
+     * @param topics the destination's names
+     * @param prefix what this cluster's names lack of those
+     */
+    static ClientRights read(
+            Wire wire, List<String> topics, String prefix, Collection<String> groups, String transactionalId) {
+        Map<String, String> localNames = new TreeMap<>();
+        topics.forEach(topic -> localNames.put(topic.startsWith(prefix) ? topic.substring(prefix.length()) : topic, topic));
         Map<String, Integer> operations = new TreeMap<>();
-        wire.callAny(MetadataCalls.withOperations(topics)).topics().forEach(topic -> {
-            String resource = TOPIC + Printable.of(topic.name());
+        wire.callAny(MetadataCalls.withOperations(List.copyOf(localNames.keySet()))).topics().forEach(topic -> {
+            String resource = TOPIC + Printable.of(localNames.getOrDefault(topic.name(), topic.name()));
             if (topic.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()) {
                 operations.put(resource, 0);
             } else if (topic.errorCode() != Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {

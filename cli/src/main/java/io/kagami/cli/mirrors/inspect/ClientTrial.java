@@ -184,7 +184,7 @@ final class ClientTrial {
                 throw new Refused(Printable.of(address) + " belongs to another cluster");
             }
             new Groups(wire).list().forEach(listed -> groups.add(listed.group()));
-            onSource = ClientRights.read(wire, target.topics(), groups, config.transactionalId());
+            onSource = ClientRights.read(wire, target.topics(), target.report().renames().topicPrefix(), groups, config.transactionalId());
         } catch (Refused e) {
             sourceFailure = new Failure(false, e.getMessage());
         }
@@ -235,7 +235,7 @@ final class ClientTrial {
                     failures.keySet().stream().map(String::valueOf).collect(Collectors.joining(", ")));
         }
         try (Wire wire = connect(methods.get(0).address())) {
-            return compare(ClientRights.read(wire, target.topics(), groups, config.transactionalId()));
+            return compare(ClientRights.read(wire, target.topics(), "", groups, config.transactionalId()));
         } catch (Refused e) {
             return new Verdict(
                     State.UNPROVEN, List.of(finding(Severity.ERROR, StatusCode.CLIENT_NOT_COMPARED, e.getMessage())));
@@ -249,7 +249,7 @@ final class ClientTrial {
                 .with("listener", listener)
                 .with("nodes", nodes);
         MirrorFinding error = FindingKind.LOGINS.of(Severity.ERROR, notice);
-        return sourceFailure != null && sourceFailure.refused()
+        return sourceFailure != null && sourceFailure.refused() && !isNewLogin()
                 ? new Verdict(State.UNPROVEN, List.of(error, notCompared()))
                 : new Verdict(failure.refused() ? State.LOCKED_OUT : State.UNPROVEN, List.of(error));
     }
@@ -286,13 +286,25 @@ final class ClientTrial {
         String principal = principal();
         boolean proven = findings.stream().allMatch(finding -> finding.severity() == Severity.WARNING)
                 && (target.failedOver()
+                        || isNewLogin()
                         || target.report().logins().stream()
                                 .anyMatch(
                                         login -> login.principal().equals(principal) && login.state() == State.PROVEN));
         return new Verdict(proven ? State.PROVEN : State.UNPROVEN, findings);
     }
 
+    /** The source need not know a login that the principal map has named. The broker compares its rights by the mapped ACLs. */
+    private boolean isNewLogin() {
+        return sourceFailure != null && target.report().renames().principals().contains(principal());
+    }
+
     private MirrorFinding notCompared() {
+        if (isNewLogin()) {
+            return finding(
+                    Severity.WARNING,
+                    StatusCode.CLIENT_NOT_COMPARED,
+                    "acls.principal.map names this login, and it does not work on the source");
+        }
         return finding(
                 sourceFailure.refused() ? Severity.ERROR : Severity.WARNING,
                 StatusCode.CLIENT_NOT_COMPARED,

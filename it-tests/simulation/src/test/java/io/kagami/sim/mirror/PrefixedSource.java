@@ -53,7 +53,6 @@ public final class PrefixedSource {
             ApiKeys.DESCRIBE_LOG_DIRS,
             ApiKeys.DESCRIBE_PRODUCERS,
             ApiKeys.DESCRIBE_TRANSACTIONS,
-            ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS,
             ApiKeys.FETCH,
             ApiKeys.FIND_COORDINATOR,
             ApiKeys.LIST_GROUPS,

@@ -87,7 +87,10 @@ public final class SourceAccounts {
         SourceSecurity source = new SourceSecurity(cluster);
         this.acls = new Listing<>("ACLs", "DESCRIBE", () -> source.acls(mirror.config()));
         this.users = new Listing<>(
-                "SCRAM users", "DESCRIBE", () -> source.credentials().thenApply(this::renamed));
+                "SCRAM users", "DESCRIBE", () -> mirror.config().prefix().isEmpty()
+                        ? source.credentials().thenApply(this::renamed)
+                        // The source's applications do not move to a mirror with a prefix.
+                        : completedFuture(Map.of()));
         this.methods = new Listing<>("listeners", "DESCRIBE_CONFIGS", source::loginMethods);
     }
 
