@@ -100,8 +100,9 @@ public record MirrorConfig(
     /**
      * @param retentionMs {@code kept.retention.ms}, or -1 if nothing expires
      * @param exempt includes the topics of {@code kept.exempt}
+     * @param exemptPatterns its entries, which match the source's names
      */
-    public record Kept(long retentionMs, TopicSelector exempt) {}
+    public record Kept(long retentionMs, TopicSelector exempt, List<String> exemptPatterns) {}
 
     /** The entries of {@code topics.include} that are plain topic names, with the prefix. */
     public List<String> includedNames() {

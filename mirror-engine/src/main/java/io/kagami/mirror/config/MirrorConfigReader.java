@@ -314,7 +314,8 @@ public final class MirrorConfigReader {
     }
 
     private MirrorConfig.Kept kept() {
-        TopicSelector exempt = topics(patterns(MirrorKey.KEPT_EXEMPT), List.of());
+        List<String> patterns = patterns(MirrorKey.KEPT_EXEMPT);
+        TopicSelector exempt = topics(patterns, List.of());
         filters.remove(MirrorKey.KEPT_EXEMPT);
         String value = text(MirrorKey.KEPT_RETENTION);
         long retentionMs = value.matches("\\d{1,15}") ? Long.parseLong(value) : -1;
@@ -325,7 +326,7 @@ public final class MirrorConfigReader {
                             + value + "\"");
         }
         // An invalid exemption must not let its topics expire.
-        return new MirrorConfig.Kept(problems.isEmpty() ? retentionMs : -1, exempt);
+        return new MirrorConfig.Kept(problems.isEmpty() ? retentionMs : -1, exempt, patterns);
     }
 
     private List<String> servers() {

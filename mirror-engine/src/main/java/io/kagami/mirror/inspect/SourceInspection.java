@@ -224,6 +224,7 @@ public final class SourceInspection {
                 default -> match(key, patterns, sourceNames(), "source topic");
             }
         });
+        matchExemptions();
         if (mirror.config().isSecured()
                 && topics != null
                 && topics.isEmpty()
@@ -263,6 +264,19 @@ public final class SourceInspection {
                 withoutCut,
                 List.copyOf(standalone),
                 List.copyOf(groups));
+    }
+
+    /** An exemption matters most for a topic that only the destination still has. */
+    private void matchExemptions() {
+        List<String> patterns = mirror.config().kept().exemptPatterns();
+        if (patterns.isEmpty()) {
+            return;
+        }
+        SortedSet<String> names = sourceNames();
+        if (names != null) {
+            mirror.topicNames().stream().map(mirror.config().prefix()::strip).forEach(names::add);
+        }
+        match(MirrorKey.KEPT_EXEMPT, patterns, names, "topic by its name on the source");
     }
 
     private SortedSet<String> sourceNames() {

@@ -48,6 +48,7 @@ public final class MirrorApplication {
             MirrorKey.TOPICS_EXCLUDE,
             MirrorKey.PRIORITY_TOPICS,
             MirrorKey.TOPICS_OFFLOAD,
+            MirrorKey.KEPT_EXEMPT,
             MirrorKey.GROUPS_INCLUDE,
             MirrorKey.GROUPS_EXCLUDE);
     private static final int GLOB_WARNINGS_MAX = 20;

@@ -51,4 +51,20 @@ class PrefixedAdviceTest {
             }
         });
     }
+
+    @Test
+    void anExemptionThatMatchesNoTopicGetsAWarning() {
+        simulate(world -> {
+            world.source.topics.remove("t1");
+            world.await("the failure", () -> world.state("eu.t1", 0).error() != null);
+            Operator.ok(world.operator.alter("kept.exempt", "t0,t1"));
+            assertThat(plan(world)).doesNotContain(StatusCode.PATTERN_UNMATCHED.name());
+            Operator.ok(world.operator.alter("kept.exempt", "t0,e[u].t1"));
+            assertThat(plan(world)).contains(StatusCode.PATTERN_UNMATCHED.name());
+        });
+    }
+
+    private static String plan(MirrorWorld world) {
+        return world.operator.cli("mirrors", "plan", MirrorWorld.MIRROR, "--json").out();
+    }
 }
