@@ -7,9 +7,11 @@ import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclFilter;
+import io.kagami.protocol.acl.AclIndex;
 import io.kagami.protocol.acl.AclMessages;
 import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.acl.ResourceIds;
+import io.kagami.protocol.acl.TopicAccess;
 import io.kagami.protocol.client.admin.Batches;
 import io.kagami.protocol.client.admin.MetadataCalls;
 import io.kagami.protocol.client.admin.Result;
@@ -46,7 +48,10 @@ record AclCopy(Side source, Side target) {
         Consumer<Finding> problems = copies ? refusals : warnings;
         if (!from.ok()) {
             problems.accept(Code.SOURCE_DENIES.of(
-                    null, "the source's ACLs cannot be listed, which needs DESCRIBE on its cluster"));
+                    null, "the source's ACLs cannot be listed"
+                    + (from.error() == Errors.CLUSTER_AUTHORIZATION_FAILED
+                            ? ", which needs DESCRIBE on its cluster"
+                            : ": " + Printable.text(from.reason()))));
             return List.of();
         }
         Set<Acl> missing = relevant(from.value().acls(), topics);
@@ -109,27 +114,35 @@ record AclCopy(Side source, Side target) {
     }
 
     /** A managed source may grant its rights without ACLs, and then there is nothing to copy. */
-    private static Optional<Finding> unusable(
+    private Optional<Finding> unusable(
             Result<AclMessages.Listing> from, Result<AclMessages.Listing> to, Collection<String> topics) {
         if (!to.ok()) {
             return Optional.empty();
         }
-        List<Acl> allows = Stream.of(from, to)
-                .filter(Result::ok)
-                .flatMap(listing -> listing.value().acls().stream())
-                .filter(acl -> acl.type() == AclResource.TOPIC && !acl.denies())
-                .toList();
+        TopicAccess access = new TopicAccess(
+                Stream.of(from, to)
+                        .filter(Result::ok)
+                        .map(listing -> new AclIndex(AclResource.TOPIC, listing.value().acls()))
+                        .toList(),
+                this::isOwnLogin);
         List<String> bare = topics.stream()
-                .filter(topic -> allows.stream().noneMatch(acl -> acl.covers(topic)))
+                .filter(topic -> !access.allows(topic, AclOperation.READ) && !access.allows(topic, AclOperation.WRITE))
                 .toList();
         return bare.isEmpty()
                 ? Optional.empty()
                 : Optional.of(
                         Code.ACLS_MISSING.of(
                                 null,
-                                "the target has an authorizer, but neither cluster has an ACL that allows access to "
+                                "the target has an authorizer, but neither cluster has an ACL that lets an application read or write "
                                         + Printable.list(bare, Printable::of, 10)
                                         + ". IAM policies and role bindings do not move, so create the applications' ACLs on the target"));
+    }
+
+    /** Applications without a login share their principal with the move. */
+    private boolean isOwnLogin(String principal) {
+        return Stream.of(source, target)
+                .flatMap(side -> side.wire().client().name().stream())
+                .anyMatch(name -> !name.equals(ClientName.ANONYMOUS) && name.matches(principal.replaceFirst("^User:", "")));
     }
 
     private static Result<AclMessages.Listing> list(Side side) {
@@ -144,7 +157,7 @@ record AclCopy(Side source, Side target) {
         }
         Result<AclMessages.Listing> filtered = source.wire()
                 .call(source.anyBroker(), SecurityCalls.describeAcls(AclFilter.ANY_TYPE, ResourceIds.FILTER));
-        return filtered.ok() ? Result.of(ResourceIds.resolve(plain.value(), filtered.value())) : plain;
+        return SecurityCalls.withResourceIds(plain.value(), filtered);
     }
 
     /** Whether the cluster lists all its groups. */

@@ -58,9 +58,7 @@ public record SourceSecurity(SourceCluster source) {
         return ResourceIds.mayApplyTo(listing)
                 ? source.listings()
                         .sendToAny(SecurityCalls.describeAcls(AclFilter.ANY_TYPE, ResourceIds.FILTER))
-                        .thenApply(filtered -> filtered.error() == Errors.INVALID_REQUEST
-                                ? listing
-                                : ResourceIds.resolve(listing, value(filtered)))
+                        .thenApply(filtered -> value(SecurityCalls.withResourceIds(listing, filtered)))
                 : completedFuture(listing);
     }
 

@@ -34,4 +34,13 @@ class ResourceIdsTest {
         assertThat(ResourceIds.resolve(plain, listing("UserV2:* a"))).isEqualTo(plain);
         assertThat(ResourceIds.mayApplyTo(listing("User:app1 a"))).isFalse();
     }
+
+    @Test
+    void anEqualAclOfAnotherAccountDoesNotHideAnOmittedOne() {
+        Listing plain = listing("User:12 a", "User:13 a", "User:pool-1 a");
+        assertThat(ResourceIds.resolve(plain, listing("UserV2:sa-x a", "User:pool-1 a")))
+                .isEqualTo(listing("User:12 a", "User:13 a", "User:pool-1 a", "User:sa-x a"));
+        assertThat(ResourceIds.resolve(plain, listing("UserV2:sa-x a", "UserV2:sa-y a")))
+                .isEqualTo(listing("User:pool-1 a", "User:sa-x a", "User:sa-y a"));
+    }
 }

@@ -262,26 +262,19 @@ public final class ConfigAdmission {
         }
         List<String> patterns =
                 switch (key) {
-                    case TOPICS_INCLUDE,
-                            TOPICS_EXCLUDE,
-                            PRIORITY_TOPICS,
-                            TOPICS_OFFLOAD,
-                            GROUPS_INCLUDE,
+                    case GROUPS_INCLUDE,
                             GROUPS_EXCLUDE,
                             LOGINS_EXCLUDE,
                             PROPERTIES_EXCLUDE -> MirrorConfigReader.entries(value);
                     case ACLS_INCLUDE, ACLS_EXCLUDE -> AclRules.patterns(value);
-                    default -> List.of();
+                    default -> TOPIC_FILTERS.contains(key) ? MirrorConfigReader.entries(value) : List.of();
                 };
         try {
             TopicSelector.admit(patterns);
         } catch (IllegalArgumentException e) {
             return List.of(e.getMessage());
         }
-        return key == MirrorKey.TOPICS_INCLUDE
-                        || key == MirrorKey.TOPICS_EXCLUDE
-                        || key == MirrorKey.PRIORITY_TOPICS
-                        || key == MirrorKey.TOPICS_OFFLOAD
+        return TOPIC_FILTERS.contains(key)
                 ? patterns.stream()
                         .flatMap(pattern -> PatternAdvice.topicError(pattern).stream())
                         .toList()

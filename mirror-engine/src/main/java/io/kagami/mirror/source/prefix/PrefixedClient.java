@@ -51,7 +51,7 @@ public final class PrefixedClient implements ClusterClient {
                 : requested.stream()
                         .flatMap(name -> prefix.toSource(name).stream())
                         .toList();
-        return map(source.metadata(onSource), metadata -> toLocal(metadata, requested), unused -> {});
+        return map(source.metadata(onSource), metadata -> topics == null ? cached(metadata) : toLocal(metadata, requested), unused -> {});
     }
 
     private ClusterMetadata toLocal(ClusterMetadata metadata, List<String> requested) {
@@ -78,9 +78,12 @@ public final class PrefixedClient implements ClusterClient {
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // A comparison of the contents would cost as much as the translation.
     public ClusterMetadata lastMetadata() {
-        ClusterMetadata original = source.lastMetadata();
+        return cached(source.lastMetadata());
+    }
+
+    @SuppressWarnings("ReferenceEquality") // A comparison of the contents would cost as much as the translation.
+    private ClusterMetadata cached(ClusterMetadata original) {
         Translated known = last;
         if (original != known.original()) {
             known = new Translated(original, toLocal(original, List.of()));

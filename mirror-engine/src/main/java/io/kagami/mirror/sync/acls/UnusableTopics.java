@@ -1,13 +1,13 @@
 package io.kagami.mirror.sync.acls;
 
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.sync.acls.core.AclIndex;
 import io.kagami.mirror.sync.acls.core.DestinationAcls;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.acl.Acl;
-import io.kagami.protocol.acl.AclDecision;
+import io.kagami.protocol.acl.AclIndex;
 import io.kagami.protocol.acl.AclResource;
+import io.kagami.protocol.acl.TopicAccess;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -36,12 +36,12 @@ final class UnusableTopics {
     static List<MirrorFinding> find(
             DestinationAcls destination, Collection<Acl> source, Collection<String> topics, Predicate<String> exempt) {
         AclIndex local = new AclIndex(AclResource.TOPIC, destination.owners().keySet());
-        List<AclIndex> both = List.of(local, new AclIndex(AclResource.TOPIC, source));
+        TopicAccess access = new TopicAccess(List.of(local, new AclIndex(AclResource.TOPIC, source)), exempt);
         Map<String, List<String>> unusable = new TreeMap<>();
         for (String topic : topics.stream().distinct().sorted().toList()) {
             boolean open = destination.allowIfNoAcl() && !local.covers(topic);
-            boolean read = open || isAllowed(both, topic, AclOperation.READ, exempt);
-            boolean written = open || isAllowed(both, topic, AclOperation.WRITE, exempt);
+            boolean read = open || access.allows(topic, AclOperation.READ);
+            boolean written = open || access.allows(topic, AclOperation.WRITE);
             if (!read || !written) {
                 unusable.computeIfAbsent(read ? "write" : written ? "read" : BOTH, first -> new ArrayList<>())
                         .add(topic);
@@ -52,24 +52,5 @@ final class UnusableTopics {
                         each.getKey().equals(BOTH) ? Severity.ERROR : Severity.WARNING,
                         StatusCode.TOPICS_WITHOUT_RIGHTS.of(each.getKey(), Texts.some(each.getValue()))))
                 .toList();
-    }
-
-    private static boolean isAllowed(
-            List<AclIndex> indexes, String topic, AclOperation operation, Predicate<String> exempt) {
-        return indexes.stream().anyMatch(index -> {
-            List<Acl> acls = index.covering(topic)
-                    .filter(acl -> AclDecision.appliesTo(acl, operation))
-                    .toList();
-            List<Acl> denies = acls.stream().filter(Acl::denies).toList();
-            return acls.stream()
-                    .filter(acl ->
-                            !acl.denies() && (acl.principal().equals(Acl.ANY_USER) || !exempt.test(acl.principal())))
-                    .anyMatch(allow -> denies.stream().noneMatch(deny -> overrides(deny, allow)));
-        });
-    }
-
-    private static boolean overrides(Acl deny, Acl allow) {
-        return (deny.principal().equals(Acl.ANY_USER) || deny.principal().equals(allow.principal()))
-                && (deny.host().equals(Acl.WILDCARD) || deny.host().equals(allow.host()));
     }
 }

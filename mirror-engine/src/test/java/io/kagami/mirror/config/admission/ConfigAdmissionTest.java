@@ -148,6 +148,13 @@ class ConfigAdmissionTest {
     }
 
     @Test
+    void anExemptionThatNoTopicNameCanMatchIsRefused() {
+        assertThatThrownBy(() -> alter(Map.of("kept.exempt", "\"orders\"")))
+                .isInstanceOf(Refused.class)
+                .hasMessageStartingWith("kept.exempt");
+    }
+
+    @Test
     void aPrefixIsRefusedUntilAllNodesAreUpgraded() {
         ConfigAdmission mixed = new ConfigAdmission(credentials, feature -> feature.metadataVersion() < 8, false);
         Map<String, String> change = Map.of("topics.prefix", "eu.");

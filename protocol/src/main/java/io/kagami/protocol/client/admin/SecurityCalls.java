@@ -4,6 +4,7 @@ import io.kagami.protocol.ApiVersionsAnswer;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclFilter;
 import io.kagami.protocol.acl.AclMessages;
+import io.kagami.protocol.acl.ResourceIds;
 import io.kagami.protocol.security.ScramCredentials;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -98,6 +99,15 @@ public final class SecurityCalls {
     /** @param type a resource type, or {@link AclFilter#ANY_TYPE} */
     public static Call<Result<AclMessages.Listing>> describeAcls(byte type) {
         return describeAcls(type, null);
+    }
+
+    /** Combines a listing with that for {@link ResourceIds#FILTER}. A source may reject that filter; any other failure leaves the accounts unknown. */
+    public static Result<AclMessages.Listing> withResourceIds(
+            AclMessages.Listing plain, Result<AclMessages.Listing> filtered) {
+        if (filtered.error() == Errors.INVALID_REQUEST) {
+            return Result.of(plain);
+        }
+        return filtered.ok() ? Result.of(ResourceIds.resolve(plain, filtered.value())) : filtered;
     }
 
     /** @param principal null for all */

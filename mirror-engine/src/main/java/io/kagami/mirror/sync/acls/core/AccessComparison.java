@@ -3,6 +3,7 @@ package io.kagami.mirror.sync.acls.core;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclDecision;
+import io.kagami.protocol.acl.AclIndex;
 import io.kagami.protocol.acl.AclOwners;
 import io.kagami.protocol.acl.AclResource;
 import java.util.ArrayList;

@@ -2,6 +2,7 @@ package io.kagami.mirror.sync.acls.core;
 
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclHosts;
+import io.kagami.protocol.acl.AclIndex;
 import io.kagami.protocol.acl.AclOwners;
 import io.kagami.protocol.acl.AclResource;
 import java.util.ArrayList;

@@ -3,6 +3,7 @@ package io.kagami.mirror.sync.acls.core;
 import io.kagami.mirror.sync.acls.core.AccessComparison.Resource;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclDecision;
+import io.kagami.protocol.acl.AclIndex;
 import io.kagami.protocol.acl.AclResource;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -7,6 +7,7 @@ import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclDecision;
+import io.kagami.protocol.acl.AclIndex;
 import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.security.ClientName;
 import io.kagami.protocol.security.LoginMethod;
@@ -59,7 +60,7 @@ public record SourceLogins(
     public record Denied(Set<String> mapped, Set<String> exceptions) {
         public static Denied of(Collection<Acl> acls, Collection<String> topics, PrincipalMap principals) {
             AclIndex index = new AclIndex(AclResource.TOPIC, acls);
-            Stream<Acl> onOpenTopics = openTopics(acls, topics, false).stream().flatMap(index::covering);
+            Stream<Acl> onOpenTopics = openTopics(index, topics, false).stream().flatMap(index::covering);
             return new Denied(
                     users(acls.stream().filter(acl -> principals.isNewName(acl.principal()))), users(onOpenTopics));
         }
@@ -90,7 +91,10 @@ public record SourceLogins(
 
     /** The topics that every user may use in some way. */
     public static List<String> openTopics(Collection<Acl> acls, Collection<String> topics, boolean allowIfNoAcl) {
-        AclIndex index = new AclIndex(AclResource.TOPIC, acls);
+        return openTopics(new AclIndex(AclResource.TOPIC, acls), topics, allowIfNoAcl);
+    }
+
+    private static List<String> openTopics(AclIndex index, Collection<String> topics, boolean allowIfNoAcl) {
         return topics.stream()
                 .filter(topic -> (allowIfNoAcl && !index.covers(topic))
                         || index.covering(topic)

@@ -1,7 +1,5 @@
-package io.kagami.mirror.sync.acls.core;
+package io.kagami.protocol.acl;
 
-import io.kagami.protocol.acl.Acl;
-import io.kagami.protocol.acl.AclResource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
