@@ -66,7 +66,7 @@ spec:
           image: {{ include "kagami.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           command: [/entrypoint.sh]
-          args: {{ concat (list "bucket" "recover" "--config" "/run/kagami/config/recovery.properties") (.Values.recovery.options | default list | toStrings) | toJson }}
+          args: {{ concat (list "bucket" "recover" "--in-chart" "--config" "/run/kagami/config/recovery.properties") (.Values.recovery.options | default list | toStrings) | toJson }}
           env: {{ toJson .Values.extraEnv }}
           resources: {{ toJson .Values.resources }}
           securityContext: {{- include "kagami.containerSecurity" . | nindent 12 }}

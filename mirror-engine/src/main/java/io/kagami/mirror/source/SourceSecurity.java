@@ -11,6 +11,7 @@ import io.kagami.protocol.acl.AclFilter;
 import io.kagami.protocol.acl.AclMessages;
 import io.kagami.protocol.acl.ResourceIds;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.UnsupportedApi;
 import io.kagami.protocol.client.admin.Call;
 import io.kagami.protocol.client.admin.ClientQuota;
@@ -99,6 +100,16 @@ public record SourceSecurity(SourceCluster source) {
     public CompletableFuture<Map<String, List<String>>> credentials() {
         return send(SecurityCalls.scramUsers(), Result.failed(Errors.UNSUPPORTED_VERSION.exception()))
                 .thenApply(SourceSecurity::value);
+    }
+
+    /** Requires a recent metadata response. */
+    public CompletableFuture<Boolean> isKafka() {
+        int node = source.nodes().stream().map(Node::id).findFirst().orElse(-1);
+        return source.connect(node).thenApply(broker -> {
+            boolean kafka = Dialect.isKafka(broker);
+            broker.close();
+            return kafka;
+        });
     }
 
     /** Reads the configs of one broker, which needs DESCRIBE_CONFIGS on the cluster. Completes with an empty list if the broker hides its listeners. */

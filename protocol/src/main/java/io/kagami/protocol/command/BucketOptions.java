@@ -194,6 +194,9 @@ public class BucketOptions extends LauncherCommand {
                 description = "Recover without that file, and list the passwords that must be set again.")
         public boolean withoutSecrets;
 
+        @Option(names = "--in-chart", description = "Print the next steps for the Helm chart, whose Job passes this.")
+        public boolean inChart;
+
         @Option(
                 names = "--accept-loss",
                 description =

@@ -124,7 +124,7 @@ final class RecoverBucket extends BucketOptions.Recover implements BucketCommand
                             ? BucketState.NONE
                             : BucketState.inheriting(target, logs.inherited(), index));
             node.release();
-            report.done(losses);
+            report.done(losses, inChart);
             if (!logs.inherited().isEmpty()) {
                 report.dependsOn(Points.inheritedPinName(prefix));
             }
@@ -247,7 +247,7 @@ final class RecoverBucket extends BucketOptions.Recover implements BucketCommand
             session.points().read(point.key());
             session.err()
                     .println("Warning: continuing without a pin, so the point must not expire during the download: "
-                            + e.getMessage());
+                            + e.notice().text());
             return false;
         }
     }

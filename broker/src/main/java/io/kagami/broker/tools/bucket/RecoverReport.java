@@ -66,7 +66,7 @@ record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery m
         }
     }
 
-    void done(List<PointRecovery.Lost> losses) {
+    void done(List<PointRecovery.Lost> losses, boolean inChart) {
         losses.stream()
                 .filter(lost -> !lost.fromOffsets().isEmpty())
                 .forEach(lost -> print("Warning: " + lost.cause() + ", as the ledger records: "
@@ -76,12 +76,18 @@ record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery m
                 + (metadata.frozen()
                         ? "It is frozen: it mirrors, deletes and uploads nothing."
                         : "Mirroring and retention resume when it starts."));
-        // An override may be a secret.
-        print(session.options().overrides.isEmpty() ? "Start it:" : "Start it, adding the same --override options:");
-        print("  kagami server --config " + CommandText.quoted(session.options().config));
+        if (inChart) {
+            print("To start it, upgrade the Helm release without recovery.enabled. Run further commands in its pod.");
+        } else {
+            // An override may be a secret.
+            print(session.options().overrides.isEmpty() ? "Start it:" : "Start it, adding the same --override options:");
+            print("  kagami server --config " + CommandText.quoted(session.options().config));
+        }
         BrokerConfig.HostPort address =
                 Isolation.advertised(config, config.listeners().get(0));
-        List<String> connection = List.of("--bootstrap-server", address.port() == 0 ? "HOST:PORT" : address.toString());
+        List<String> connection = inChart
+                ? List.of()
+                : List.of("--bootstrap-server", address.port() == 0 ? "HOST:PORT" : address.toString());
         List<String> mirrors = metadata.topics().stream()
                 .filter(TopicImage::mirrored)
                 .map(TopicImage::mirror)

@@ -385,6 +385,14 @@ class RecoverBucketTest {
         assertThat(inLog("emptied", LogView::startOffset)).isEqualTo(1L << 40);
     }
 
+    @ParameterizedTest
+    @CsvSource({"--in-chart,recovery.enabled,kagami server", "--download,kagami server,recovery.enabled"})
+    void theReportSaysHowThisNodeIsStarted(String option, String advised, String omitted) throws IOException {
+        backup.point();
+        recover(option);
+        assertThat(output.toString(StandardCharsets.UTF_8)).contains(advised).doesNotContain(omitted);
+    }
+
     @Test
     void readOnlyKeysAndThrottlingAreNoObstacle() throws IOException {
         backup.append(orders, batch(3, 1));
@@ -392,6 +400,7 @@ class RecoverBucketTest {
         store.readOnly = true;
         store.throttled.set(3);
         recover();
+        assertThat(output.toString(StandardCharsets.UTF_8)).contains("bucket.encryption");
         assertThat(offsets("orders")).isEqualTo(range(0, 3));
     }
 

@@ -131,6 +131,25 @@ class SchemaRegistryTest {
     }
 
     @Test
+    void anAppendOfAnotherTopicWarnsUntilTheSchemasAreSalvaged() {
+        simulate("_schemas", () -> {
+            failOver();
+            MirrorTopicsRequest preview = new MirrorTopicsRequest(
+                    MirrorWorld.MIRROR, List.of("payments"), List.of(), List.of("append", "dry-run"));
+            world.await("the warning", () -> codes(world.operator.command(PrivateApi.SALVAGE_MIRROR_TOPICS, preview))
+                    .contains(StatusCode.REGISTRY_TAIL));
+            assertThat(world.operator
+                            .cli("mirrors", "salvage", MirrorWorld.MIRROR, "--topics", "payments", "--append", "--dry-run")
+                            .toString())
+                    .contains("--topics _schemas");
+
+            assertThat(salvageSchemas().exitCode()).isZero();
+            assertThat(codes(ok(world.operator.command(PrivateApi.SALVAGE_MIRROR_TOPICS, preview))))
+                    .doesNotContain(StatusCode.REGISTRY_TAIL);
+        });
+    }
+
+    @Test
     void aReusedIdStopsTheSalvageBeforeAnyTopicChanges() {
         simulate("_schemas", () -> {
             failOver();

@@ -23,6 +23,7 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,6 +32,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -80,24 +82,46 @@ public final class TailSalvage {
                     .filter(topic -> topic.role().isStopped())
                     .toList();
             Set<Permit> options = request.permits();
-            return (options.contains(Permit.APPEND) ? tails.appender().prune() : completedFuture(null))
-                    .thenCompose(pruned -> measure(stopped))
-                    .thenCompose(readings -> saveAll(readings, options))
-                    .thenApply(saved -> {
-                        List<TopicResult> results = new ArrayList<>(selection.refused());
-                        for (LocalTopic topic : selection.topics()) {
-                            if (saved.containsKey(topic.name())) {
-                                results.add(result(topic, saved.get(topic.name()), options));
-                            } else if (request.topics().contains(topic.name())) {
-                                StatusCode cause = topic.role().isStopped()
-                                        ? StatusCode.TAIL_COPIED_BACK
-                                        : StatusCode.TAIL_NOT_STOPPED;
-                                results.add(TopicResults.invalidState(topic.name(), cause.of()));
-                            }
-                        }
-                        return results;
+            boolean appends = options.contains(Permit.APPEND);
+            List<LocalTopic> registries = appends && !stopped.isEmpty() ? otherRegistries(stopped) : List.of();
+            return (appends ? tails.appender().prune() : completedFuture(null))
+                    .thenCompose(pruned -> measure(
+                            Stream.concat(stopped.stream(), registries.stream()).toList()))
+                    .thenCompose(measured -> {
+                        Map<String, List<Reading>> readings = new LinkedHashMap<>(measured);
+                        List<Notice> warnings = registries.stream()
+                                .flatMap(topic -> Stream.ofNullable(readings.remove(topic.name())))
+                                .flatMap(List::stream)
+                                .filter(this::hasUnsavedSchemas)
+                                .map(reading -> StatusCode.REGISTRY_TAIL.of(
+                                        reading.topic().name()))
+                                .toList();
+                        return saveAll(readings, options)
+                                .thenApply(saved -> results(request, selection, saved, warnings));
                     });
         }));
+    }
+
+    /** The records of the selected topics can have schema IDs that only the tails of these define. */
+    private List<LocalTopic> otherRegistries(List<LocalTopic> selected) {
+        return mirror.cluster().topicsOf(mirror.name()).stream()
+                .filter(topic -> topic.role().isStopped() && RegistryNotices.isRegistry(mirror, topic))
+                .filter(topic -> selected.stream().noneMatch(other -> other.name().equals(topic.name())))
+                .toList();
+    }
+
+    private List<TopicResult> results(
+            TopicRequest request, TopicSelection selection, Map<String, List<Progress>> saved, List<Notice> warnings) {
+        List<TopicResult> results = new ArrayList<>(selection.refused());
+        for (LocalTopic topic : selection.topics()) {
+            if (saved.containsKey(topic.name())) {
+                results.add(result(topic, saved.get(topic.name()), request.permits(), warnings));
+            } else if (request.topics().contains(topic.name())) {
+                StatusCode cause = topic.role().isStopped() ? StatusCode.TAIL_COPIED_BACK : StatusCode.TAIL_NOT_STOPPED;
+                results.add(TopicResults.invalidState(topic.name(), cause.of()));
+            }
+        }
+        return results;
     }
 
     private CompletableFuture<Map<String, List<Reading>>> measure(List<LocalTopic> topics) {
@@ -262,7 +286,7 @@ public final class TailSalvage {
         return StatusCode.TAIL_NOT_SAVED.of(Texts.reason(failure));
     }
 
-    private TopicResult result(LocalTopic topic, List<Progress> partitions, Set<Permit> options) {
+    private TopicResult result(LocalTopic topic, List<Progress> partitions, Set<Permit> options, List<Notice> warnings) {
         Map<String, List<Integer>> failed = IntStream.range(0, partitions.size())
                 .filter(number -> partitions.get(number).problem() != null)
                 .boxed()
@@ -288,6 +312,7 @@ public final class TailSalvage {
                             : problem.with(
                                     Notice.SUBJECTS, Texts.named(numbers, number -> topic.name() + "-" + number)));
         });
+        causes.addAll(warnings);
         if (partitions.stream().anyMatch(Progress::continues)) {
             causes.add(StatusCode.TAIL_CONTINUES.of());
         }

@@ -262,7 +262,7 @@ public final class AclSync implements AclGate {
         return Stages.map(
                 isEnabled() ? accounts.listUsers() : accounts.listUsersUnlessDenied(), listed -> outcome, failure -> {
                     List<Notice> notes = new ArrayList<>(outcome.notes());
-                    notes.add(StatusCode.CREDENTIALS_UNKNOWN.of(Texts.reason(failure)));
+                    notes.add(accounts.usersNotListed(failure));
                     return new Outcome(outcome.state(), outcome.error(), notes);
                 });
     }

@@ -1,6 +1,7 @@
 package io.kagami.mirror.sync.acls;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
@@ -33,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /** Keeps the last listings of the source's ACLs, SCRAM users and listeners, so that a check can use them in an outage. Used on the mirror's loop only. */
@@ -44,6 +46,9 @@ public final class SourceAccounts {
     private final Listing<Optional<SourceAcls>> acls;
     private final Listing<Map<String, List<String>>> users;
     private final Listing<List<LoginMethod>> methods;
+
+    /** Null until the source has refused to list its SCRAM users. */
+    private Boolean kafka;
 
     /** An outage leaves the value. A denial drops it, because it would stay outdated. */
     private static final class Listing<T> {
@@ -74,10 +79,17 @@ public final class SourceAccounts {
                     read(),
                     listed -> Optional.empty(),
                     failure -> Optional.of(StatusCode.LOGINS_UNKNOWN.of(
-                            "the source's " + name,
-                            denied
-                                    ? "allow the mirror's principal " + right + " on the cluster"
-                                    : Texts.reason(failure))));
+                            "the source's " + name, reason(failure))));
+        }
+
+        String reason(Throwable failure) {
+            Throwable cause = Causes.of(failure);
+            if (cause instanceof ClusterAuthorizationException) {
+                return "allow the mirror's principal " + right + " on the cluster";
+            }
+            return cause instanceof UnsupportedVersionException
+                    ? "the source does not offer that request"
+                    : Texts.reason(failure);
         }
     }
 
@@ -109,7 +121,26 @@ public final class SourceAccounts {
 
     /** The caller has verified the cluster ID. */
     CompletableFuture<Void> listUsers() {
-        return users.read().thenApply(listed -> null);
+        return Stages.branch(users.read(), listed -> completedFuture(null), failure -> {
+            Throwable cause = Causes.of(failure);
+            boolean refused =
+                    cause instanceof UnsupportedVersionException || cause instanceof ClusterAuthorizationException;
+            CompletableFuture<Void> known = refused && kafka == null
+                    ? new SourceSecurity(cluster).isKafka().thenAccept(found -> kafka = found)
+                    : completedFuture(null);
+            return known.thenCompose(done -> hasNoScram() ? completedFuture(null) : failedFuture(failure));
+        });
+    }
+
+    Notice usersNotListed(Throwable failure) {
+        return StatusCode.CREDENTIALS_UNKNOWN.of(users.reason(failure));
+    }
+
+    /** Apache Kafka can have SCRAM users that it does not list. Another implementation has them only if it shows a SCRAM login. */
+    private boolean hasNoScram() {
+        return Boolean.FALSE.equals(kafka)
+                && !ownMethod(mirror).isScram()
+                && (methods.value == null || methods.value.stream().noneMatch(LoginMethod::isScram));
     }
 
     /** For a mirror without an ACL sync, which need not have the right. After a denial, only a check asks again. */
@@ -137,6 +168,7 @@ public final class SourceAccounts {
     /** Tells a failover of a secured mirror that {@link #missingCredentials} cannot name anyone. */
     public Optional<Notice> unknownCredentials() {
         return users.value == null
+                        && !hasNoScram()
                         && (mirror.cluster().acls().hasAuthorizer()
                                 || ownMethod(mirror).authenticates())
                         && !mirror.config().loginsExclude().includes("")
