@@ -107,7 +107,8 @@ public final class ReceiptSummary {
         return receipt.differenceCodes().stream()
                 .filter(code -> code.code().equals(StatusCode.REGISTRY_NOT_READY.name()))
                 .findFirst()
-                .map(code -> RegistryTopics.notReady(receipt.topic(), !code.consequence().isSevere()));
+                .map(code -> RegistryTopics.notReady(
+                        receipt.topic(), !code.consequence().isSevere()));
     }
 
     /** Reads the last receipt of each selected topic. */

@@ -48,10 +48,11 @@ record AclCopy(Side source, Side target) {
         Consumer<Finding> problems = copies ? refusals : warnings;
         if (!from.ok()) {
             problems.accept(Code.SOURCE_DENIES.of(
-                    null, "the source's ACLs cannot be listed"
-                    + (from.error() == Errors.CLUSTER_AUTHORIZATION_FAILED
-                            ? ", which needs DESCRIBE on its cluster"
-                            : ": " + Printable.text(from.reason()))));
+                    null,
+                    "the source's ACLs cannot be listed"
+                            + (from.error() == Errors.CLUSTER_AUTHORIZATION_FAILED
+                                    ? ", which needs DESCRIBE on its cluster"
+                                    : ": " + Printable.text(from.reason()))));
             return List.of();
         }
         Set<Acl> missing = relevant(from.value().acls(), topics);
@@ -122,7 +123,8 @@ record AclCopy(Side source, Side target) {
         TopicAccess access = new TopicAccess(
                 Stream.of(from, to)
                         .filter(Result::ok)
-                        .map(listing -> new AclIndex(AclResource.TOPIC, listing.value().acls()))
+                        .map(listing ->
+                                new AclIndex(AclResource.TOPIC, listing.value().acls()))
                         .toList(),
                 this::isOwnLogin);
         List<String> bare = topics.stream()
@@ -142,7 +144,8 @@ record AclCopy(Side source, Side target) {
     private boolean isOwnLogin(String principal) {
         return Stream.of(source, target)
                 .flatMap(side -> side.wire().client().name().stream())
-                .anyMatch(name -> !name.equals(ClientName.ANONYMOUS) && name.matches(principal.replaceFirst("^User:", "")));
+                .anyMatch(name ->
+                        !name.equals(ClientName.ANONYMOUS) && name.matches(principal.replaceFirst("^User:", "")));
     }
 
     private static Result<AclMessages.Listing> list(Side side) {

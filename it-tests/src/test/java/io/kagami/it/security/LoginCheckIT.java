@@ -283,8 +283,7 @@ class LoginCheckIT {
                 "ALLOW stranger READ TOPIC other",
                 "ALLOW banned READ TOPIC orders",
                 "DENY banned ALL TOPIC *");
-        assertThat(mirrors(
-                        "create", "--mirror-config", config.write(dir).toString()))
+        assertThat(mirrors("create", "--mirror-config", config.write(dir).toString()))
                 .as(output)
                 .isZero();
         assertThat(mirrors("start", "--topics", ".*orders")).as(output).isZero();

@@ -45,7 +45,9 @@ record PrefixPreview(MirrorContext mirror, List<String> topics) {
                         .with("advice", "Use no prefix for a standby, or add these topics to topics.exclude"));
         return localGroups().thenApply(local -> {
             if (local == null) {
-                findings.add(FindingKind.GROUPS.of(Severity.UNKNOWN, effect("the source's groups keep their IDs, which could not be compared with this cluster's")));
+                findings.add(FindingKind.GROUPS.of(
+                        Severity.UNKNOWN,
+                        effect("the source's groups keep their IDs, which could not be compared with this cluster's")));
             } else {
                 warn(
                         findings,

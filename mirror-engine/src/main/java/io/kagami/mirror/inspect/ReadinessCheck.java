@@ -284,7 +284,10 @@ public final class ReadinessCheck {
                 .forEach(topic -> findings.add(FindingKind.NOT_MIRRORED.of(
                         Severity.ERROR,
                         topic.name(),
-                        mirror.config().prefix().adapt(StatusCode.TOPIC_RECREATED.of(source.topicId(topic.name()), topic.sourceTopicId())))));
+                        mirror.config()
+                                .prefix()
+                                .adapt(StatusCode.TOPIC_RECREATED.of(
+                                        source.topicId(topic.name()), topic.sourceTopicId())))));
         Findings deleted = new Findings();
         List<LocalTopic> remaining = new ArrayList<>();
         for (LocalTopic topic : active) {

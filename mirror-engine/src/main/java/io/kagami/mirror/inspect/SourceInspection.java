@@ -274,7 +274,8 @@ public final class SourceInspection {
         }
         SortedSet<String> names = sourceNames();
         if (names != null) {
-            mirror.topicNames().stream().map(mirror.config().prefix()::strip).forEach(names::add);
+            mirror.topicNames()
+                    .forEach(topic -> names.add(mirror.config().prefix().strip(topic)));
         }
         match(MirrorKey.KEPT_EXEMPT, patterns, names, "topic by its name on the source");
     }

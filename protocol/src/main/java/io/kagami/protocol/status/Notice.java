@@ -92,7 +92,9 @@ public record Notice(String code, Map<String, String> values) {
                                 .map(StatusCode::template)
                                 .filter(UndoAdvice::isIn)
                                 .isPresent()
-                        || remedy().map(Remedy::template).filter(UndoAdvice::isIn).isPresent());
+                        || remedy().map(Remedy::template)
+                                .filter(UndoAdvice::isIn)
+                                .isPresent());
     }
 
     /** Adds the code of the first cause, if there is one. Scripts rely on this notice's own code, so the cause does not replace it. */

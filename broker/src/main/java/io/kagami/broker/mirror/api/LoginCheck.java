@@ -66,7 +66,8 @@ public record LoginCheck(Cluster cluster, NodeCalls calls, Coordinators coordina
                         executor);
         return check.thenCombineAsync(
                 review,
-                (checked, found) -> found.map(logins -> merge(checked, logins, MirrorConfig.stored(spec.configs()))).orElse(checked),
+                (checked, found) -> found.map(logins -> merge(checked, logins, MirrorConfig.stored(spec.configs())))
+                        .orElse(checked),
                 executor);
     }
 
@@ -84,7 +85,8 @@ public record LoginCheck(Cluster cluster, NodeCalls calls, Coordinators coordina
     }
 
     /** The review replaces the sync's warning about missing users. */
-    private static CheckClusterMirrorResponse merge(CheckClusterMirrorResponse checked, LoginReview review, MirrorConfig config) {
+    private static CheckClusterMirrorResponse merge(
+            CheckClusterMirrorResponse checked, LoginReview review, MirrorConfig config) {
         List<MirrorFinding> others = checked.findings().stream()
                 .filter(finding -> finding.notice() == null || !finding.notice().is(StatusCode.MISSING_CREDENTIALS))
                 .toList();

@@ -80,7 +80,10 @@ record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery m
             print("To start it, upgrade the Helm release without recovery.enabled. Run further commands in its pod.");
         } else {
             // An override may be a secret.
-            print(session.options().overrides.isEmpty() ? "Start it:" : "Start it, adding the same --override options:");
+            print(
+                    session.options().overrides.isEmpty()
+                            ? "Start it:"
+                            : "Start it, adding the same --override options:");
             print("  kagami server --config " + CommandText.quoted(session.options().config));
         }
         BrokerConfig.HostPort address =

@@ -40,16 +40,19 @@ record ClientRights(Map<String, Integer> operationsByResource) {
     static ClientRights read(
             Wire wire, List<String> topics, String prefix, Collection<String> groups, String transactionalId) {
         Map<String, String> localNames = new TreeMap<>();
-        topics.forEach(topic -> localNames.put(topic.startsWith(prefix) ? topic.substring(prefix.length()) : topic, topic));
+        topics.forEach(
+                topic -> localNames.put(topic.startsWith(prefix) ? topic.substring(prefix.length()) : topic, topic));
         Map<String, Integer> operations = new TreeMap<>();
-        wire.callAny(MetadataCalls.withOperations(List.copyOf(localNames.keySet()))).topics().forEach(topic -> {
-            String resource = TOPIC + Printable.of(localNames.getOrDefault(topic.name(), topic.name()));
-            if (topic.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()) {
-                operations.put(resource, 0);
-            } else if (topic.errorCode() != Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {
-                operations.put(resource, reported(topic.topicAuthorizedOperations()));
-            }
-        });
+        wire.callAny(MetadataCalls.withOperations(List.copyOf(localNames.keySet())))
+                .topics()
+                .forEach(topic -> {
+                    String resource = TOPIC + Printable.of(localNames.getOrDefault(topic.name(), topic.name()));
+                    if (topic.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()) {
+                        operations.put(resource, 0);
+                    } else if (topic.errorCode() != Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {
+                        operations.put(resource, reported(topic.topicAuthorizedOperations()));
+                    }
+                });
         groups.forEach(group -> operations.put(
                 GROUP + Printable.of(group), reported(new Groups(wire).authorizedOperations(group)) & ON_GROUPS));
         if (!transactionalId.isEmpty()) {

@@ -184,7 +184,8 @@ final class ClientTrial {
                 throw new Refused(Printable.of(address) + " belongs to another cluster");
             }
             new Groups(wire).list().forEach(listed -> groups.add(listed.group()));
-            onSource = ClientRights.read(wire, target.topics(), target.report().renames().topicPrefix(), groups, config.transactionalId());
+            onSource = ClientRights.read(
+                    wire, target.topics(), target.report().renames().topicPrefix(), groups, config.transactionalId());
         } catch (Refused e) {
             sourceFailure = new Failure(false, e.getMessage());
         }

@@ -43,10 +43,14 @@ class PrefixedAdviceTest {
                     .isEqualTo(StatusCode.TOPIC_DELETED.of().withoutUndo());
             assertThat(world.operator.describe().health().held()).anyMatch(held -> held.is(StatusCode.CONFIG_HELD));
             for (String command : List.of("describe", "check", "kept")) {
-                assertThat(world.operator.cli("mirrors", command, MirrorWorld.MIRROR).out())
+                assertThat(world.operator
+                                .cli("mirrors", command, MirrorWorld.MIRROR)
+                                .out())
                         .contains("eu.t1")
                         .doesNotContainIgnoringCase("undo ");
-                assertThat(world.operator.cli("mirrors", command, MirrorWorld.MIRROR, "--json").out())
+                assertThat(world.operator
+                                .cli("mirrors", command, MirrorWorld.MIRROR, "--json")
+                                .out())
                         .doesNotContain("mirrors undo");
             }
         });
@@ -65,6 +69,8 @@ class PrefixedAdviceTest {
     }
 
     private static String plan(MirrorWorld world) {
-        return world.operator.cli("mirrors", "plan", MirrorWorld.MIRROR, "--json").out();
+        return world.operator
+                .cli("mirrors", "plan", MirrorWorld.MIRROR, "--json")
+                .out();
     }
 }

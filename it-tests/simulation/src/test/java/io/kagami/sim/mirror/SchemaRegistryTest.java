@@ -139,7 +139,14 @@ class SchemaRegistryTest {
             world.await("the warning", () -> codes(world.operator.command(PrivateApi.SALVAGE_MIRROR_TOPICS, preview))
                     .contains(StatusCode.REGISTRY_TAIL));
             assertThat(world.operator
-                            .cli("mirrors", "salvage", MirrorWorld.MIRROR, "--topics", "payments", "--append", "--dry-run")
+                            .cli(
+                                    "mirrors",
+                                    "salvage",
+                                    MirrorWorld.MIRROR,
+                                    "--topics",
+                                    "payments",
+                                    "--append",
+                                    "--dry-run")
                             .toString())
                     .contains("--topics _schemas");
 

@@ -262,10 +262,8 @@ public final class ConfigAdmission {
         }
         List<String> patterns =
                 switch (key) {
-                    case GROUPS_INCLUDE,
-                            GROUPS_EXCLUDE,
-                            LOGINS_EXCLUDE,
-                            PROPERTIES_EXCLUDE -> MirrorConfigReader.entries(value);
+                    case GROUPS_INCLUDE, GROUPS_EXCLUDE, LOGINS_EXCLUDE, PROPERTIES_EXCLUDE ->
+                        MirrorConfigReader.entries(value);
                     case ACLS_INCLUDE, ACLS_EXCLUDE -> AclRules.patterns(value);
                     default -> TOPIC_FILTERS.contains(key) ? MirrorConfigReader.entries(value) : List.of();
                 };

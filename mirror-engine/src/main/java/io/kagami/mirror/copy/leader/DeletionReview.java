@@ -193,7 +193,8 @@ public final class DeletionReview implements DeletionCheck {
                     id,
                     new Removal.Extent(startOffset, endOffset),
                     "the source deleted these offsets, although its cleanup.policy is compact",
- Map.of(), isUndoable())));
+                    Map.of(),
+                    isUndoable())));
         }
 
         private boolean isOnlyCompacted() {

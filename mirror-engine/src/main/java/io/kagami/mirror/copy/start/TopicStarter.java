@@ -209,7 +209,10 @@ public final class TopicStarter {
                         .topic(name)
                         .filter(local -> mirror.name().equals(local.mirror()))
                         .isPresent()) {
-            refused.add(TopicResult.of(name, Errors.UNKNOWN_TOPIC_OR_PARTITION, mirror.config().prefix().adapt(StatusCode.TOPIC_DELETED.of())));
+            refused.add(TopicResult.of(
+                    name,
+                    Errors.UNKNOWN_TOPIC_OR_PARTITION,
+                    mirror.config().prefix().adapt(StatusCode.TOPIC_DELETED.of())));
         } else if (topic == null || topic.errorCode() != 0) {
             Errors error = topic == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.forCode(topic.errorCode());
             refused.add(new TopicResult(

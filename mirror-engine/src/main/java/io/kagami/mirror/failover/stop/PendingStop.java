@@ -262,7 +262,8 @@ final class PendingStop {
                 .forEach(operation::warn);
         if (!mirror.config().prefix().isEmpty() && !topics.isEmpty()) {
             operation.warn(StatusCode.PREFIX_EFFECT.of(
-                    mirror.config().prefix().text(), "which the topics keep, applications must change their topic names"));
+                    mirror.config().prefix().text(),
+                    "which the topics keep, applications must change their topic names"));
         }
         if (options.drains() || (operation.request().isDryRun() && source.isReachable())) {
             mirror.whenDone(Upstream.read(mirror, source), upstream -> {

@@ -17,6 +17,8 @@ public final class RegistryNotices {
 
     /** Even a failover at lag 0 gets the warning, because the source's registry can go on issuing IDs. */
     static Optional<Notice> afterStop(MirrorContext mirror, LocalTopic topic, boolean drained) {
-        return isRegistry(mirror, topic) ? Optional.of(RegistryTopics.notReady(topic.name(), drained)) : Optional.empty();
+        return isRegistry(mirror, topic)
+                ? Optional.of(RegistryTopics.notReady(topic.name(), drained))
+                : Optional.empty();
     }
 }

@@ -106,7 +106,8 @@ public final class TailSalvage {
     private List<LocalTopic> otherRegistries(List<LocalTopic> selected) {
         return mirror.cluster().topicsOf(mirror.name()).stream()
                 .filter(topic -> topic.role().isStopped() && RegistryNotices.isRegistry(mirror, topic))
-                .filter(topic -> selected.stream().noneMatch(other -> other.name().equals(topic.name())))
+                .filter(topic ->
+                        selected.stream().noneMatch(other -> other.name().equals(topic.name())))
                 .toList();
     }
 
@@ -286,7 +287,8 @@ public final class TailSalvage {
         return StatusCode.TAIL_NOT_SAVED.of(Texts.reason(failure));
     }
 
-    private TopicResult result(LocalTopic topic, List<Progress> partitions, Set<Permit> options, List<Notice> warnings) {
+    private TopicResult result(
+            LocalTopic topic, List<Progress> partitions, Set<Permit> options, List<Notice> warnings) {
         Map<String, List<Integer>> failed = IntStream.range(0, partitions.size())
                 .filter(number -> partitions.get(number).problem() != null)
                 .boxed()

@@ -51,7 +51,10 @@ public final class PrefixedClient implements ClusterClient {
                 : requested.stream()
                         .flatMap(name -> prefix.toSource(name).stream())
                         .toList();
-        return map(source.metadata(onSource), metadata -> topics == null ? cached(metadata) : toLocal(metadata, requested), unused -> {});
+        return map(
+                source.metadata(onSource),
+                metadata -> topics == null ? cached(metadata) : toLocal(metadata, requested),
+                unused -> {});
     }
 
     private ClusterMetadata toLocal(ClusterMetadata metadata, List<String> requested) {

@@ -78,8 +78,7 @@ public final class SourceAccounts {
             return Stages.map(
                     read(),
                     listed -> Optional.empty(),
-                    failure -> Optional.of(StatusCode.LOGINS_UNKNOWN.of(
-                            "the source's " + name, reason(failure))));
+                    failure -> Optional.of(StatusCode.LOGINS_UNKNOWN.of("the source's " + name, reason(failure))));
         }
 
         String reason(Throwable failure) {
@@ -99,7 +98,9 @@ public final class SourceAccounts {
         SourceSecurity source = new SourceSecurity(cluster);
         this.acls = new Listing<>("ACLs", "DESCRIBE", () -> source.acls(mirror.config()));
         this.users = new Listing<>(
-                "SCRAM users", "DESCRIBE", () -> mirror.config().prefix().isEmpty()
+                "SCRAM users",
+                "DESCRIBE",
+                () -> mirror.config().prefix().isEmpty()
                         ? source.credentials().thenApply(this::renamed)
                         // The source's applications do not move to a mirror with a prefix.
                         : completedFuture(Map.of()));

@@ -102,8 +102,8 @@ class RetentionGapsTest {
     }
 
     private void findMistake() {
-        fixture.mistake =
-                Optional.of(new DeletionCheck.Mistake(PARTITION, new Removal.Extent(0, SOURCE_START), "unread", Map.of(), true));
+        fixture.mistake = Optional.of(
+                new DeletionCheck.Mistake(PARTITION, new Removal.Extent(0, SOURCE_START), "unread", Map.of(), true));
     }
 
     private void startWithHeldRecords() {
