@@ -11,6 +11,8 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.records.RegistryTopics;
+import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.mirror.Operator.CliResult;
@@ -106,13 +108,13 @@ class SchemaRegistryTest {
     void thePrintedCommandSkipsTheLostIdsSoThatTheirSchemasCanReturn() {
         simulate("prod.schemas", () -> {
             assertThat(world.operator.stop("all", Permit.DRY_RUN).notices())
-                    .contains(StatusCode.REGISTRY_IDS_AT_RISK.of("prod.schemas"));
+                    .contains(RegistryTopics.notReady("prod.schemas", false));
             assertThat(failOver().notices())
-                    .filteredOn(notice -> notice.is(StatusCode.REGISTRY_IDS_AT_RISK))
-                    .containsExactly(StatusCode.REGISTRY_IDS_AT_RISK.of("prod.schemas"));
+                    .filteredOn(notice -> notice.is(StatusCode.REGISTRY_NOT_READY))
+                    .containsExactly(RegistryTopics.notReady("prod.schemas", false));
             assertThat(world.operator.receipts())
                     .filteredOn(receipt -> receipt.differenceCodes().stream()
-                            .anyMatch(code -> code.code().equals(StatusCode.REGISTRY_IDS_AT_RISK.name())))
+                            .anyMatch(code -> code.code().equals(StatusCode.REGISTRY_NOT_READY.name())))
                     .extracting(Receipt::topic)
                     .containsExactly("prod.schemas");
             assertThat(world.operator
@@ -125,6 +127,32 @@ class SchemaRegistryTest {
             assertThat(salvageSchemas().exitCode()).isZero();
             assertThat(ids()).containsExactly(1L, 10_001L, 10_002L, 2L);
             assertThat(codes(ok(append()))).contains(StatusCode.TAIL_APPENDED);
+        });
+    }
+
+    @Test
+    void anAppendOfAnotherTopicWarnsUntilTheSchemasAreSalvaged() {
+        simulate("_schemas", () -> {
+            failOver();
+            MirrorTopicsRequest preview = new MirrorTopicsRequest(
+                    MirrorWorld.MIRROR, List.of("payments"), List.of(), List.of("append", "dry-run"));
+            world.await("the warning", () -> codes(world.operator.command(PrivateApi.SALVAGE_MIRROR_TOPICS, preview))
+                    .contains(StatusCode.REGISTRY_TAIL));
+            assertThat(world.operator
+                            .cli(
+                                    "mirrors",
+                                    "salvage",
+                                    MirrorWorld.MIRROR,
+                                    "--topics",
+                                    "payments",
+                                    "--append",
+                                    "--dry-run")
+                            .toString())
+                    .contains("--topics _schemas");
+
+            assertThat(salvageSchemas().exitCode()).isZero();
+            assertThat(codes(ok(world.operator.command(PrivateApi.SALVAGE_MIRROR_TOPICS, preview))))
+                    .doesNotContain(StatusCode.REGISTRY_TAIL);
         });
     }
 
@@ -149,7 +177,7 @@ class SchemaRegistryTest {
     @Test
     void schemasAreNotAppendedUncheckedWhateverTheTopicIsCalled() {
         simulate("store", () -> {
-            assertThat(codes(failOver().notices())).doesNotContain(StatusCode.REGISTRY_IDS_AT_RISK);
+            assertThat(codes(failOver().notices())).doesNotContain(StatusCode.REGISTRY_NOT_READY);
             register("refunds");
             world.await("the append is refused", () -> codes(append()).contains(StatusCode.TAIL_NOT_SAVED));
             assertThat(salvageSchemas().exitCode()).isEqualTo(1);
@@ -161,9 +189,10 @@ class SchemaRegistryTest {
     @Test
     void thePrintedCommandPutsARecordAfterTheControlRecordOfADrain() {
         simulate("_schemas", () -> {
-            assertThat(codes(ok(world.operator.drain("all", 60_000)).notices()))
-                    .contains(StatusCode.REGISTRY_DRAINED)
-                    .doesNotContain(StatusCode.REGISTRY_IDS_AT_RISK);
+            assertThat(ok(world.operator.drain("all", 60_000)).notices())
+                    .filteredOn(notice -> notice.is(StatusCode.REGISTRY_NOT_READY))
+                    .map(Consequence::of)
+                    .containsOnly(Consequence.DIFFERS);
             assertThat(records()).extracting(Record::offset).doesNotContain(endOffset(schemas) - 1);
             assertThat(skipIds().exitCode()).isZero();
             assertThat(records()).extracting(Record::offset).contains(endOffset(schemas) - 1);
