@@ -3,6 +3,7 @@ package io.kagami.broker.monitoring.metrics;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.QuorumHealth;
 import io.kagami.broker.metadata.core.BrokerImage;
+import io.kagami.broker.metadata.core.Brokers;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.Freeze;
 import io.kagami.broker.metadata.core.OwnTopics;
@@ -34,6 +35,7 @@ public final class ClusterMeters implements MeterBinder {
                 "active.brokers",
                 () -> cluster.image().brokers().active().size());
         gauge(registry, "fenced.brokers", this::fencedBrokers);
+        cluster.listen((before, after) -> countFencings(registry, before.brokers(), after.brokers()));
         gauge(registry, "active.controller", () -> cluster.quorum().leading() ? 1 : 0);
         gauge(registry, "raft.leader", () -> cluster.quorum().leaderId());
         gauge(registry, "raft.term", () -> cluster.quorum().term());
@@ -46,6 +48,18 @@ public final class ClusterMeters implements MeterBinder {
         gauge(registry, "metadata.index", () -> cluster.image().index());
         gauge(registry, "frozen", () -> Freeze.isFrozen(cluster.image()) ? 1 : 0);
         gauge(registry, "frozen.writable.topics", this::frozenWritableTopics);
+    }
+
+    /** A new epoch counts too, because one change can cover a fencing and the broker's return. */
+    private static void countFencings(MeterRegistry registry, Brokers before, Brokers after) {
+        for (BrokerImage broker : before.active()) {
+            if (after.node(broker.id())
+                    .filter(now -> now.fenced() || now.epoch() != broker.epoch())
+                    .isPresent()) {
+                registry.counter("kagami.broker.fencings", "broker", Integer.toString(broker.id()))
+                        .increment();
+            }
+        }
     }
 
     private long frozenWritableTopics() {

@@ -96,6 +96,18 @@ class ClusterMetersTest {
         change(new ReplicationChange.BrokerUnfenced(1, epoch));
     }
 
+    @Test
+    void fencingsAreCountedByBrokerAndAFirstStartIsNone() {
+        join(2);
+        assertThat(registry.find("kagami.broker.fencings").counters()).isEmpty();
+        restart();
+        restart();
+        assertThat(registry.get("kagami.broker.fencings").counters())
+                .singleElement()
+                .returns("1", counter -> counter.getId().getTag("broker"))
+                .returns(2.0, counter -> counter.count());
+    }
+
     private List<String> missing() {
         return CatchUp.missing(1, cluster.image(), cluster.quorum());
     }
