@@ -17,7 +17,7 @@ import java.util.Map;
 import org.awaitility.core.ThrowingRunnable;
 
 /** One run of the distribution's {@code kagami move --json}, in the background. */
-final class RunningMove implements AutoCloseable {
+public final class RunningMove implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofMinutes(8);
 
     private final Process process;
@@ -28,7 +28,7 @@ final class RunningMove implements AutoCloseable {
      * @param logs receives what the command prints
      * @param launcher a command that ends by executing its further arguments, or empty
      */
-    RunningMove(Path logs, List<String> launcher, List<String> arguments) throws IOException {
+    public RunningMove(Path logs, List<String> launcher, List<String> arguments) throws IOException {
         List<String> command = new ArrayList<>(launcher);
         command.addAll(List.of(Checkout.distribution().resolve("bin/kagami").toString(), "move", "--json"));
         command.addAll(arguments);
@@ -52,7 +52,7 @@ final class RunningMove implements AutoCloseable {
     }
 
     /** Waits for an assertion, and gives up as soon as the command has ended. */
-    void await(ThrowingRunnable assertion) {
+    public void await(ThrowingRunnable assertion) {
         Eventually.within(PATIENCE)
                 .pollInterval(Duration.ofMillis(500))
                 .ignoreExceptions()
@@ -62,7 +62,7 @@ final class RunningMove implements AutoCloseable {
     }
 
     /** Waits for the command's end, and returns its result. */
-    Map<?, ?> awaitExit(int exitCode, String state) {
+    public Map<?, ?> awaitExit(int exitCode, String state) {
         Eventually.within(PATIENCE)
                 .alias("the end of the command that writes " + err)
                 .until(() -> !isAlive());
@@ -72,7 +72,7 @@ final class RunningMove implements AutoCloseable {
         return result;
     }
 
-    void kill9() {
+    public void kill9() {
         assertThat(isAlive()).as("still running: %s", printed()).isTrue();
         close();
     }

@@ -77,9 +77,9 @@ final class Application {
                 case SHOP -> produce(50, Records.SMALL);
                 case TRACKER -> produce(200, Records.LARGE);
                 case BILLING -> consume("consumer");
-                case AUDITOR -> consume("classic");
+                case AUDITOR, DEPOT -> consume("classic");
                 case WORKERS -> share();
-                case TILL -> pay();
+                case TILL, KIOSK, COURIER -> pay();
                 case BANK -> process();
             }
         } catch (InterruptedException | RuntimeException e) {

@@ -9,8 +9,10 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/** The running applications of production, or their copies in a drill. */
+/** The running applications that one checker judges, such as production or its copies in a drill. */
 final class Applications implements AutoCloseable {
+    private static final List<Role> READERS = List.of(Role.BILLING, Role.WORKERS, Role.AUDITOR, Role.DEPOT);
+
     private final Checker checker;
     private final Findings findings;
     private final Map<Role, Application> running = new EnumMap<>(Role.class);
@@ -37,7 +39,7 @@ final class Applications implements AutoCloseable {
         Eventually.within(Progress.STALL).pollInterval(Duration.ofSeconds(1)).untilAsserted(() -> {
             assertThat(running.keySet()).as("the applications that advance").allMatch(role -> running.get(role)
                     .advancedAfter(nowMs));
-            for (Role role : List.of(Role.BILLING, Role.WORKERS, Role.AUDITOR)) {
+            for (Role role : READERS.stream().filter(running::containsKey).toList()) {
                 assertThat(checker.unreceived(role.id(), role.topic, nowMs).stream()
                                 .limit(10))
                         .as("the records that %s lacks", role)

@@ -9,6 +9,7 @@ import io.kagami.it.soak.Findings.Kind;
 import io.kagami.it.soak.Sampler.Measure;
 import io.kagami.it.soak.Sampler.Sample;
 import io.kagami.it.support.Announce;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -16,7 +17,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Plants each kind of fault in a history, and expects exactly its finding. */
 class CheckerTest {
@@ -201,24 +201,65 @@ class CheckerTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"LIVE_HEAP_MIB", "OPEN_FILES", "THREADS"})
-    void theSurvivorGrowsInTheSecondHalf(Measure measure) {
-        assertThat(Growth.judge(rounds(measure, 50, 100, 105, 110), findings)).containsValue(10.0);
+    @CsvSource({
+        "1,LIVE_HEAP_MIB,110",
+        "1,OPEN_FILES,110",
+        "1,THREADS,110",
+        "1,RSS_MIB,125",
+        "2,LIVE_HEAP_MIB,125",
+        "2,THREADS,125",
+        "2,RSS_MIB,125"
+    })
+    void aNodeGrowsAfterTheFirstRound(int node, Measure measure, double limit) {
+        assertThat(Growth.judge(rounds(node, measure, 50, 100, 100, 20, limit, 900, limit), findings))
+                .containsValue(limit - 100);
         expect();
-        Growth.judge(rounds(measure, 100, 100, 105, 111), findings);
+        Growth.judge(rounds(node, measure, 100, 100, 100, 100, limit + 1, 20, limit + 1), findings);
+        expect(Kind.GROWTH);
+    }
+
+    @Test
+    void aRestartedNodeNeedsMuchMoreThanTheSurvivor() {
+        List<Sample> samples = new ArrayList<>(rounds(Faults.SURVIVOR, Measure.RSS_MIB, 10, 10, 10, 10, 10, 10));
+        samples.addAll(rounds(2, Measure.RSS_MIB, 10, 10, 10, 15, 15, 15));
+        assertThat(Growth.judgeRestarted(samples, findings)).isEqualTo(Map.of("node2.RSS_MIB", 50.0));
+        expect();
+        samples.addAll(rounds(3, Measure.RSS_MIB, 10, 10, 10, 16, 16, 10));
+        Growth.judgeRestarted(samples, findings);
         expect(Kind.GROWTH);
     }
 
     @Test
     void aLongRunHasTooFewRounds() {
-        assertThat(Growth.judge(rounds(Measure.THREADS, 100, 100, 100), findings))
+        assertThat(Growth.judge(rounds(Faults.SURVIVOR, Measure.THREADS, 100, 100, 100), findings))
                 .isEmpty();
         expect(Kind.IDLE);
     }
 
-    private static List<Sample> rounds(Measure measure, double... values) {
+    @ParameterizedTest
+    @CsvSource({"-1,1", "3,1", "2,2"})
+    void aBrokerIsFencedWithoutItsOwnFault(int struck, long added) {
+        Fencings fencings = new Fencings(findings);
+        fencings.review(Map.of(2, 1L), 2);
+        fencings.review(Map.of(2, 1L), 2);
+        expect();
+        fencings.review(Map.of(2, 1 + added), struck);
+        expect(Kind.FALSE_FENCING);
+    }
+
+    @Test
+    void aReaderGetsOtherRecordsThanExpected() {
+        Records.compare("reader", List.of(first, second), List.of(first, second), findings);
+        expect();
+        Records.compare("reader", List.of(first, second), List.of(second), findings);
+        expect(Kind.WRONG);
+        Records.compare("reader", List.of(second), List.of(first, second), findings);
+        expect(Kind.WRONG, Kind.LOST);
+    }
+
+    private static List<Sample> rounds(int node, Measure measure, double... values) {
         return IntStream.range(0, values.length)
-                .mapToObj(i -> new Sample(1_200L * (i + 1), Faults.SURVIVOR, "DRILL", measure, values[i]))
+                .mapToObj(i -> new Sample(1_200L * (i + 1), node, "DRILL", measure, values[i]))
                 .toList();
     }
 }

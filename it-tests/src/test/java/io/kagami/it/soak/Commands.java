@@ -29,6 +29,7 @@ final class Commands {
 
     /** Any other entry reports damage, which the failure of one node at a time must not cause. */
     private static final Set<String> EXPECTED_ENTRIES = Set.of(
+            "ACCEPTED",
             "BEYOND_CUT",
             "FAILBACK_CUT",
             "CUT_CALLED_OFF",
@@ -46,7 +47,7 @@ final class Commands {
     }
 
     /** @param arguments follow the words, and may contain spaces */
-    private Cli.Result attempt(String words, Object... arguments) {
+    Cli.Result attempt(String words, Object... arguments) {
         List<String> all = new ArrayList<>(List.of(words.split(" ")));
         Stream.of(arguments).map(String::valueOf).forEach(all::add);
         String line = "kagami " + String.join(" ", all);
@@ -91,7 +92,7 @@ final class Commands {
                         && push.number("targetOffset") >= ends.get(partition(push, push))));
     }
 
-    private static void await(Runnable assertion) {
+    static void await(Runnable assertion) {
         Eventually.within(PATIENCE)
                 .pollInSameThread()
                 .pollInterval(Duration.ofSeconds(3))

@@ -30,7 +30,11 @@ final class Episodes implements AutoCloseable {
         DRILL,
         RECOVERY,
         MIGRATION,
-        FAILOVER
+        FAILOVER,
+        UNDO,
+        ACCEPT,
+        EXPIRY,
+        MOVE
     }
 
     private final Sites sites;
@@ -41,6 +45,8 @@ final class Episodes implements AutoCloseable {
     private final Commands commands;
     private final Faults faults;
     private final Topics topics;
+    private final Decisions decisions;
+    private final PrefixedMirror prefixed;
     private int recoveries;
     private boolean readOffloaded;
 
@@ -53,6 +59,8 @@ final class Episodes implements AutoCloseable {
         commands = new Commands(sites.nodes.client(), findings);
         faults = new Faults(sites.nodes, random, findings);
         topics = new Topics(sites.kafka.admin(), sites.onKafka, checker);
+        decisions = new Decisions(sites, commands, faults, random, findings);
+        prefixed = new PrefixedMirror(sites, commands, findings);
     }
 
     void setUp() throws Exception {
@@ -61,6 +69,7 @@ final class Episodes implements AutoCloseable {
         commands.run("users import --kafka-metadata", sites.kafka.process().dataOf(1));
         production.awaitProgress();
         commands.mirrors("create", "--mirror-config", mirrorFile);
+        prefixed.start();
         commands.awaitReady();
     }
 
@@ -71,16 +80,25 @@ final class Episodes implements AutoCloseable {
             case RECOVERY -> recover();
             case MIGRATION -> migrate();
             case FAILOVER -> failOver();
+            case UNDO -> decisions.undo();
+            case ACCEPT -> decisions.accept();
+            case EXPIRY -> decisions.expire();
+            case MOVE -> {
+                faults.strike();
+                new Move(sites, findings).run(random);
+            }
         }
         faults.heal();
         production.awaitProgress();
         commands.reviewLedger();
         commands.awaitReady();
         commands.mirrors("verify");
+        prefixed.check();
         // The samples after an episode are comparable only with balanced leaders.
         commands.run("topics elect --type preferred");
         audit(checker, sites.onKafka, sites.onKagami);
         commands.awaitReady();
+        faults.reviewFencings();
     }
 
     void finish() {
@@ -94,6 +112,8 @@ final class Episodes implements AutoCloseable {
         audit(checker, sites.onKafka, sites.onKafka);
         audit(checker, sites.onKafka, sites.onKagami);
         commands.run("bucket verify --config", sites.nodes.node(Faults.SURVIVOR).configFile());
+        prefixed.finish();
+        faults.reviewFencings();
     }
 
     private void changeTopicsOnKafka() {
@@ -263,7 +283,8 @@ final class Episodes implements AutoCloseable {
 
     @Override
     public void close() {
-        try (faults) {
+        try (faults;
+                prefixed) {
             production.close();
         }
     }

@@ -23,6 +23,7 @@ final class Findings {
         CLIENT_ERROR,
         LEDGER,
         GROWTH,
+        FALSE_FENCING,
         STEP_FAILED
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.it.soak.Checker.Seen;
 import io.kagami.it.soak.Checker.Write;
+import io.kagami.it.soak.Findings.Kind;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.security.ClientProperties;
 import java.time.Duration;
@@ -12,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
@@ -60,6 +62,32 @@ final class Records {
         return sent.offset().thenAccept(offset -> checker.acknowledged(sent.write(), offset));
     }
 
+    /** Writes so many records to each partition, and returns them as a reader must get them. */
+    static List<Seen> write(
+            ClientProperties client, Checker checker, List<TopicPartition> partitions, int records, int size) {
+        List<Seen> written = new ArrayList<>();
+        try (var producer = producer(client)) {
+            for (TopicPartition partition : partitions) {
+                List<Sent> sends = new ArrayList<>();
+                for (int i = 0; i < records; i++) {
+                    sends.add(send(producer, checker, partition, size, Checker.NONE, Checker.NONE));
+                    // Kafka can refuse the first batch of a new partition, and then accept the second before the retry.
+                    Fill.get(sends.get(0).offset());
+                }
+                for (Sent sent : sends) {
+                    long offset = Fill.get(sent.offset());
+                    checker.acknowledged(sent.write(), offset);
+                    written.add(new Seen(
+                            partition,
+                            offset,
+                            sent.write().number(),
+                            sent.write().checksum()));
+                }
+            }
+        }
+        return written;
+    }
+
     static Sent send(
             KafkaProducer<String, String> producer,
             Checker checker,
@@ -105,6 +133,29 @@ final class Records {
                     .forEach((partition, found) -> offsets.put(partition, found.offset()));
             return offsets;
         }
+    }
+
+    /** Reports it unless both lists have the same records at the same offsets, and in the same order within a partition. */
+    static void compare(String reader, List<Seen> received, List<Seen> wanted, Findings findings) {
+        if (!byPartition(received).equals(byPartition(wanted))) {
+            Optional<Seen> missing =
+                    wanted.stream().filter(each -> !received.contains(each)).findFirst();
+            Optional<Seen> unexpected =
+                    received.stream().filter(each -> !wanted.contains(each)).findFirst();
+            findings.add(
+                    missing.isPresent() ? Kind.LOST : Kind.WRONG,
+                    "%s got %d records for %d; first missing: %s; first unexpected: %s"
+                            .formatted(reader, received.size(), wanted.size(), missing, unexpected));
+        }
+    }
+
+    private static Map<TopicPartition, List<Seen>> byPartition(List<Seen> records) {
+        return records.stream().collect(Collectors.groupingBy(Seen::partition));
+    }
+
+    /** Reads from the group's offsets, and commits nothing. */
+    static List<Seen> resume(ClientProperties client, String group, Map<TopicPartition, Long> ends) {
+        return read(client.with("group.id", group), ends);
     }
 
     /** Reads the logs from their starts, at least to these offsets. */

@@ -18,11 +18,21 @@ enum Role {
     /** Turns each payment into exactly one statement, and aborts some attempts. */
     BANK("payments", 2),
     /** A classic group. */
-    AUDITOR("statements", 2);
+    AUDITOR("statements", 2),
+    /** A transactional producer on the source of the prefixed mirror. */
+    KIOSK("orders", 3),
+    /** A transactional producer that moves to the second Kafka. */
+    COURIER("parcels", 2),
+    /** A classic group that moves with it. */
+    DEPOT("parcels", 2);
 
-    static final List<Role> ALL = List.of(values());
+    /** Production, which Kagami is the standby of. */
+    static final List<Role> ALL = List.of(SHOP, BILLING, WORKERS, TRACKER, TILL, BANK, AUDITOR);
+
     static final List<Role> PLAIN = List.of(SHOP, BILLING, WORKERS, TRACKER);
     static final List<Role> EXACTLY_ONCE = List.of(TILL, BANK, AUDITOR);
+    static final List<Role> REGIONAL = List.of(KIOSK, BILLING);
+    static final List<Role> MOVING = List.of(COURIER, DEPOT);
 
     final String topic;
     final int partitions;

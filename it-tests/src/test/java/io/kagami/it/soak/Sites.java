@@ -6,9 +6,11 @@ import io.kagami.it.support.BucketView;
 import io.kagami.it.support.Checkout;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
+import io.kagami.it.support.ForkedSource;
 import io.kagami.it.support.KagamiCluster;
 import io.kagami.it.support.KagamiProcess;
 import io.kagami.it.support.S3Server;
+import io.kagami.it.support.SourceKafka;
 import io.kagami.it.support.Sources;
 import io.kagami.it.support.TestDirs;
 import io.kagami.it.support.security.ClientProperties;
@@ -28,9 +30,10 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.common.GroupState;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 
-/** One Kafka broker, three Kagami nodes and a bucket. The applications and the mirror log in with SCRAM over TLS. */
+/** Two Kafka clusters of one broker, three Kagami nodes and a bucket. Production and its mirror log in with SCRAM over TLS. */
 final class Sites implements AutoCloseable {
     /** The settings that differ from the defaults, besides addresses and security. */
     static final Map<String, String> NODE_SETTINGS = Map.of(
@@ -40,8 +43,15 @@ final class Sites implements AutoCloseable {
             "log.local.retention.ms", "10000",
             "bucket.history.ms", "600000");
 
-    static final Map<String, String> MIRROR_SETTINGS =
-            Map.of("topics.include", ".*", "topics.offload", Role.TRACKER.topic, "failover.mode", "consistent");
+    static final Map<String, String> MIRROR_SETTINGS = Map.of(
+            "topics.include",
+            ".*",
+            "topics.exclude",
+            "__.*," + Role.DEPOT.topic,
+            "topics.offload",
+            Role.TRACKER.topic,
+            "failover.mode",
+            "consistent");
 
     private static final String LISTENER = "SASL_SSL";
     private static final String APPLICATION_WRITES = "ALLOW app WRITE TOPIC *";
@@ -53,6 +63,15 @@ final class Sites implements AutoCloseable {
 
     final ClientProperties onKagami;
 
+    /** The login of the mirror and of moves on the first Kafka. */
+    final ClientProperties asKagami;
+
+    /** The second Kafka is the source of the prefixed mirror, and the target of moves. */
+    final ClientProperties onSecond;
+
+    final Admin secondAdmin;
+
+    private final SourceKafka second;
     private final S3Server s3 = S3Server.s3Proxy("bucket");
     /** A recovered node has these settings too. */
     private final Map<String, String> common = new HashMap<>(s3.newBucket("standby"));
@@ -68,7 +87,11 @@ final class Sites implements AutoCloseable {
         nodes.ids().forEach(id -> nodes.node(id).asShipped().spawn());
 
         kafka.scramListener(LISTENER);
+        kafka.configure(Map.of("log.retention.check.interval.ms", "1000"));
         kafka.start();
+        second = new ForkedSource("second", new SourceKafka.Spec(Sources.NEWEST, 1, Sources.PROPERTIES, "384m"));
+        onSecond = ClientProperties.of("bootstrap.servers", second.bootstrap());
+        secondAdmin = Admin.create(onSecond.configs());
         TestAcls.create(
                 kafka.admin(),
                 APPLICATION_WRITES,
@@ -85,13 +108,14 @@ final class Sites implements AutoCloseable {
                 "share.auto.offset.reset",
                 "earliest");
         onKafka = kafka.scramClient(LISTENER, "app");
+        asKagami = kafka.scramClient(LISTENER, "kagami");
         onKagami = onKafka.with("bootstrap.servers", nodes.client().address());
         nodes.ids().forEach(id -> nodes.node(id).awaitReady());
         nodes.awaitBrokers();
     }
 
     Path mirrorFile() throws Exception {
-        return kafka.scramClient(LISTENER, "kagami").with(MIRROR_SETTINGS).write(kafka.dir());
+        return asKagami.with(MIRROR_SETTINGS).write(kafka.dir());
     }
 
     /** Configures a single node with empty directories. */
@@ -124,6 +148,13 @@ final class Sites implements AutoCloseable {
                 admin.incrementalAlterConfigs(Map.of(resource, List.of(change))).all());
     }
 
+    static Map<TopicPartition, Long> committed(Admin admin, String group) {
+        Map<TopicPartition, Long> offsets = new HashMap<>();
+        Fill.get(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata())
+                .forEach((partition, committed) -> offsets.put(partition, committed.offset()));
+        return offsets;
+    }
+
     /** Waits until the sessions and transactions of stopped applications have ended. */
     static void awaitUnused(Admin admin) {
         Eventually.within(Commands.PATIENCE)
@@ -142,7 +173,9 @@ final class Sites implements AutoCloseable {
     @Override
     public void close() {
         try (s3;
-                kafka) {
+                kafka;
+                second;
+                secondAdmin) {
             nodes.close();
         }
     }

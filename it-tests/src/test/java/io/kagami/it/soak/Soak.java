@@ -73,8 +73,15 @@ public final class Soak implements Callable<Integer> {
         System.setProperty("kagami.it.dir", dir.toAbsolutePath().toString());
         Report.say("Seed " + seed + "; the files are in " + Checkout.scratch());
         long startMs = System.currentTimeMillis();
-        Map<String, Object> summary = new TreeMap<>(
-                Map.of("seed", seed, "nodeSettings", Sites.NODE_SETTINGS, "mirrorSettings", Sites.MIRROR_SETTINGS));
+        Map<String, Object> summary = new TreeMap<>(Map.of(
+                "seed",
+                seed,
+                "nodeSettings",
+                Sites.NODE_SETTINGS,
+                "mirrorSettings",
+                Sites.MIRROR_SETTINGS,
+                "prefixedMirrorSettings",
+                PrefixedMirror.SETTINGS));
         try {
             Sites sites = new Sites();
             try (sites) {
@@ -82,6 +89,8 @@ public final class Soak implements Callable<Integer> {
             } finally {
                 Map<String, Double> growth = Growth.judge(List.copyOf(samples), findings);
                 summary.put("growthPercent", growth.isEmpty() ? null : growth);
+                Map<String, Double> excess = Growth.judgeRestarted(List.copyOf(samples), findings);
+                summary.put("overSurvivorPercent", excess.isEmpty() ? null : excess);
             }
 
             if (findings.kinds().isEmpty()) {

@@ -26,9 +26,9 @@ final class Topics {
         this.checker = checker;
         Role.ALL.forEach(role -> partitions.put(role.topic, role.partitions));
         partitions.putAll(Map.of(name(0), 2, name(1), 1));
-        partitions.keySet().forEach(topic -> create(admin, topic));
+        partitions.keySet().forEach(topic -> create(admin, topic, partitions.get(topic)));
         // A smaller log would not be offloaded in the first minutes.
-        write(client, List.of(OFFLOADING), 600, Records.LARGE);
+        Records.write(client, checker, List.of(OFFLOADING), 600, Records.LARGE);
         writeToChanging(client);
     }
 
@@ -41,7 +41,11 @@ final class Topics {
     }
 
     private Stream<TopicPartition> partitions(String topic) {
-        return IntStream.range(0, partitions.get(topic)).mapToObj(number -> new TopicPartition(topic, number));
+        return partitions(topic, partitions.get(topic));
+    }
+
+    private static Stream<TopicPartition> partitions(String topic, int count) {
+        return IntStream.range(0, count).mapToObj(number -> new TopicPartition(topic, number));
     }
 
     /** Grows and reconfigures one topic, creates the next, and writes to both. Returns the oldest, which the caller must delete. */
@@ -59,7 +63,7 @@ final class Topics {
                 new ConfigResource(ConfigResource.Type.TOPIC, grown),
                 "max.message.bytes",
                 Integer.toString(2_000_000 + newest));
-        create(admin, name(newest));
+        create(admin, name(newest), 1);
         writeToChanging(client);
         return oldest;
     }
@@ -68,32 +72,21 @@ final class Topics {
         Fill.get(admin.deleteTopics(List.of(topic)).all());
     }
 
-    private void create(Admin admin, String topic) {
-        Fill.get(admin.createTopics(List.of(new NewTopic(topic, Optional.of(partitions.get(topic)), Optional.empty())))
+    static List<TopicPartition> create(Admin admin, String topic, int partitions) {
+        Fill.get(admin.createTopics(List.of(new NewTopic(topic, Optional.of(partitions), Optional.empty())))
                 .all());
+        return partitions(topic, partitions).toList();
     }
 
     private void writeToChanging(ClientProperties client) {
-        write(
+        Records.write(
                 client,
+                checker,
                 Stream.of(name(newest - 1), name(newest))
                         .flatMap(this::partitions)
                         .toList(),
                 20,
                 Records.SMALL);
-    }
-
-    private void write(ClientProperties client, List<TopicPartition> targets, int records, int size) {
-        try (var producer = Records.producer(client)) {
-            for (TopicPartition partition : targets) {
-                // Kafka can refuse the first batch of a new partition, and then accept the second before the retry.
-                Fill.get(Records.sendPlain(producer, checker, partition, size));
-                IntStream.range(1, records)
-                        .mapToObj(i -> Records.sendPlain(producer, checker, partition, size))
-                        .toList()
-                        .forEach(Fill::get);
-            }
-        }
     }
 
     private static String name(int number) {
