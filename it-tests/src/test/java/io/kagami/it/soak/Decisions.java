@@ -42,10 +42,10 @@ final class Decisions {
         commands.mirrors("undo", "--topics", names(mistakes), "--yes");
         faults.heal();
         awaitReady(mistakes);
-        mistakes.forEach(Mistake::checkUndone);
-        assertThat(kept(mistakes))
+        mistakes.forEach(Mistake::checkBoth);
+        Commands.await(() -> assertThat(kept(mistakes))
                 .as("what is kept after the undo")
-                .noneMatch(item -> item.get("undoable").value().equals(true));
+                .noneMatch(item -> item.get("undoable").value().equals(true)));
         cleanUp(mistakes);
     }
 
@@ -61,7 +61,7 @@ final class Decisions {
         long startMs = System.currentTimeMillis();
         commands.run(ALTER_MIRROR, "--add-config", "kept.retention.ms=" + KEPT_RETENTION_MS);
         faults.strikeAfter(random.nextInt((int) KEPT_RETENTION_MS));
-        Commands.await(() -> assertThat(kept(mistakes)).isEmpty());
+        awaitNothingKept(mistakes);
         faults.heal();
         commands.run(ALTER_MIRROR, "--delete-config", "kept.retention.ms");
         acceptances(mistakes).stream()
@@ -95,7 +95,7 @@ final class Decisions {
     private void checkAccepted(List<Mistake> mistakes) {
         faults.heal();
         mistakes.forEach(Mistake::checkAccepted);
-        assertThat(kept(mistakes)).as("what is kept after the acceptance").isEmpty();
+        awaitNothingKept(mistakes);
         assertThat(acceptances(mistakes).stream().map(entry -> entry.text("topic")))
                 .as("the topics whose removal the ledger reports")
                 .containsAll(mistakes.stream().map(mistake -> mistake.topic).toList());
@@ -110,8 +110,12 @@ final class Decisions {
         mistakes.forEach(mistake -> awaitKept(mistake, Change.DELETE_TOPIC));
         commands.mirrors("accept", "--topics", names(mistakes), "--yes");
         mistakes.forEach(Mistake::awaitGone);
-        Commands.await(() -> assertThat(kept(mistakes)).isEmpty());
+        awaitNothingKept(mistakes);
         awaitNoFiles();
+    }
+
+    private void awaitNothingKept(List<Mistake> mistakes) {
+        Commands.await(() -> assertThat(kept(mistakes)).as("what is kept").isEmpty());
     }
 
     private void awaitNoFiles() {

@@ -89,10 +89,6 @@ final class Mistake {
         }
     }
 
-    void checkUndone() {
-        checkBoth();
-    }
-
     void checkAccepted() {
         if (change == Change.DELETE_TOPIC) {
             awaitGone();
@@ -117,8 +113,8 @@ final class Mistake {
         }
     }
 
-    /** The new records show that the mirror continues. */
-    private void checkBoth() {
+    /** Both clusters have all records that were not accepted as lost. New ones show that the mirror continues. */
+    void checkBoth() {
         write(RECORDS / 10);
         for (ClientProperties cluster : List.of(sites.onKafka, sites.onKagami)) {
             check(cluster);

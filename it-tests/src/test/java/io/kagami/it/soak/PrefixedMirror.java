@@ -61,7 +61,7 @@ final class PrefixedMirror implements AutoCloseable {
         });
     }
 
-    /** With the applications stopped, the offsets must become equal. */
+    /** With the applications stopped, the check requires equal offsets. */
     void finish() {
         applications.awaitProgress();
         applications.stop(Role.REGIONAL);

@@ -2,15 +2,14 @@ package io.kagami.it.soak;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.cli.demo.ForkedKafka;
 import io.kagami.it.support.BucketView;
 import io.kagami.it.support.Checkout;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
-import io.kagami.it.support.ForkedSource;
 import io.kagami.it.support.KagamiCluster;
 import io.kagami.it.support.KagamiProcess;
 import io.kagami.it.support.S3Server;
-import io.kagami.it.support.SourceKafka;
 import io.kagami.it.support.Sources;
 import io.kagami.it.support.TestDirs;
 import io.kagami.it.support.security.ClientProperties;
@@ -71,7 +70,7 @@ final class Sites implements AutoCloseable {
 
     final Admin secondAdmin;
 
-    private final SourceKafka second;
+    private final ForkedKafka second;
     private final S3Server s3 = S3Server.s3Proxy("bucket");
     /** A recovered node has these settings too. */
     private final Map<String, String> common = new HashMap<>(s3.newBucket("standby"));
@@ -89,7 +88,8 @@ final class Sites implements AutoCloseable {
         kafka.scramListener(LISTENER);
         kafka.configure(Map.of("log.retention.check.interval.ms", "1000"));
         kafka.start();
-        second = new ForkedSource("second", new SourceKafka.Spec(Sources.NEWEST, 1, Sources.PROPERTIES, "384m"));
+        second = ForkedKafka.start(new ForkedKafka.Options(
+                Sources.NEWEST, 1, TestDirs.fresh("source-second"), Sources.PROPERTIES, "384m"));
         onSecond = ClientProperties.of("bootstrap.servers", second.bootstrap());
         secondAdmin = Admin.create(onSecond.configs());
         TestAcls.create(
@@ -183,5 +183,6 @@ final class Sites implements AutoCloseable {
     void deleteData() throws IOException {
         nodes.ids().forEach(nodes::wipe);
         TestDirs.remove(kafka.process().dataOf(1));
+        TestDirs.remove(second.dataOf(1));
     }
 }
