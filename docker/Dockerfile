@@ -1,4 +1,4 @@
-# Kagami from a checkout: docker build -f docker/Dockerfile --build-arg COMMIT=$(git rev-parse HEAD) -t kagami:0.9.0 .
+# Kagami from a checkout: docker build -f docker/Dockerfile --build-arg COMMIT=$(git rev-parse HEAD) -t kagami:0.10.0 .
 FROM maven:3.9-eclipse-temurin-17 AS build
 WORKDIR /src
 COPY . .
@@ -20,7 +20,7 @@ COPY docker/entrypoint.sh /entrypoint.sh
 COPY docker/healthcheck.sh /healthcheck.sh
 ARG COMMIT=unknown
 LABEL org.opencontainers.image.title="Kagami" \
-      org.opencontainers.image.version="0.9.0" \
+      org.opencontainers.image.version="0.10.0" \
       org.opencontainers.image.revision="$COMMIT"
 ENV PATH=/opt/kagami/bin:$PATH
 USER kagami
