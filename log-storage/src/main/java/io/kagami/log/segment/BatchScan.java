@@ -20,7 +20,7 @@ public final class BatchScan {
 
     private static final int SPARSE_READ_BYTES = 256;
     private static final int LARGE_BATCH_BYTES = 8 * 1024;
-    private static final int CRC_CHUNK_BYTES = 256 * 1024;
+    private static final int CRC_CHUNK_BYTES = 64 * 1024;
 
     // Direct buffers are freed only by a garbage collection, so one per log would add up.
     private static final ThreadLocal<ByteBuffer> WINDOW =

@@ -20,9 +20,6 @@ final class BatchRecords {
 
     private final BatchView batch;
     private final ByteBuffer in;
-    private final long baseOffset;
-    private final long lastOffset;
-    private final boolean logAppendTime;
     private final int recordBytesMax;
     private final int headersBytesMax;
 
@@ -30,9 +27,6 @@ final class BatchRecords {
         this.headersBytesMax = headersBytesMax;
         this.batch = batch;
         this.in = in;
-        this.baseOffset = batch.baseOffset();
-        this.lastOffset = batch.lastOffset();
-        this.logAppendTime = batch.logAppendTime();
         this.recordBytesMax = recordBytesMax;
     }
 
@@ -69,8 +63,8 @@ final class BatchRecords {
         in.get(); // attributes: none is in use
         long timestamp = baseTimestamp + varlong();
         int delta = varint();
-        long offset = baseOffset + delta;
-        if (delta < 0 || offset > lastOffset) {
+        long offset = batch.baseOffset() + delta;
+        if (delta < 0 || offset > batch.lastOffset()) {
             throw new MalformedRecords("a record of " + batch + " has offset delta " + delta);
         }
         ByteBuffer key = bytes();
@@ -80,7 +74,7 @@ final class BatchRecords {
             throw new MalformedRecords("the record at offset " + offset + " of " + batch + " declares " + size
                     + " bytes and has " + (in.position() - start));
         }
-        return new RecordView(offset, logAppendTime ? batch.maxTimestamp() : timestamp, key, value, headers);
+        return new RecordView(offset, batch.logAppendTime() ? batch.maxTimestamp() : timestamp, key, value, headers);
     }
 
     private List<RecordHeader> headers() {
@@ -130,14 +124,11 @@ final class BatchRecords {
 
     private long varlong() {
         long raw = 0;
-        for (int shift = 0, at = in.position(); shift < Long.SIZE; shift += 7) {
-            if (at == in.limit()) {
-                throw truncated(1, 0);
-            }
-            byte b = in.get(at++);
+        for (int shift = 0; shift < Long.SIZE; shift += 7) {
+            need(1);
+            byte b = in.get();
             raw |= (long) (b & 0x7f) << shift;
             if (b >= 0) {
-                in.position(at);
                 return (raw >>> 1) ^ -(raw & 1);
             }
         }
@@ -146,12 +137,8 @@ final class BatchRecords {
 
     private void need(int count) {
         if (count < 0 || count > in.remaining()) {
-            throw truncated(count, in.remaining());
+            throw new MalformedRecords(
+                    "a record of " + batch + " needs " + count + " bytes where " + in.remaining() + " remain");
         }
-    }
-
-    private MalformedRecords truncated(int needed, int remaining) {
-        return new MalformedRecords(
-                "a record of " + batch + " needs " + needed + " bytes where " + remaining + " remain");
     }
 }

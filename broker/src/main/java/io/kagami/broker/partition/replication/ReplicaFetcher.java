@@ -58,10 +58,7 @@ final class ReplicaFetcher {
     private static final long TRUNCATION_WAIT_MS = 200;
 
     /** The connection's thread appends up to this much of a response. The rest is left to the partition loops, which write in parallel. */
-    private static final int INLINE_BYTES_MAX = 1 << 20;
-
-    /** A larger append to a mirror partition may use direct I/O, which waits for the disk. */
-    private static final int INLINE_MIRRORED_BYTES_MAX = 64 << 10;
+    private static final int INLINE_BYTES_MAX = 64 << 10;
 
     /** A replica, and the leader epoch in which it follows this leader. */
     record Assignment(Replica replica, int leaderEpoch) {}
@@ -80,9 +77,7 @@ final class ReplicaFetcher {
 
         CompletionStage<Void> replicate(Replica replica, LeaderResponse response) {
             int bytes = response.records().remaining();
-            if (response.truncates()
-                    || bytes >= bytesLeft
-                    || (bytes >= INLINE_MIRRORED_BYTES_MAX && replica.mode() == Mode.MIRRORED)) {
+            if (response.truncates() || bytes >= bytesLeft) {
                 return replica.replicate(response);
             }
             bytesLeft -= bytes;
