@@ -1,11 +1,9 @@
 package io.kagami.broker.partition;
 
 import io.kagami.broker.metadata.core.PartitionId;
-import io.kagami.broker.partition.core.Watermarks;
 import io.kagami.log.DamagedRange;
 import io.kagami.log.LogIntegrity;
 import io.kagami.log.LogPrefix;
-import io.kagami.log.LogView;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;

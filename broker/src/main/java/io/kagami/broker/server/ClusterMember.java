@@ -3,8 +3,6 @@ package io.kagami.broker.server;
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.config.ClusterConfig;
 import io.kagami.broker.metadata.RaftCluster;
-import io.kagami.broker.metadata.core.ClusterImage;
-import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.Registration;
 import io.kagami.broker.metadata.core.Registration.Endpoint;

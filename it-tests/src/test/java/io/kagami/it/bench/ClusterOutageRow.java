@@ -1,7 +1,7 @@
 package io.kagami.it.bench;
 
-import java.time.Duration;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -66,8 +66,8 @@ record ClusterOutageRow(boolean silent) implements Row {
     }
 
     /** @param ofController whether the killed node also leads the quorum, so that both systems get the same cases */
-    private double outage(
-            Trio cluster, Admin admin, KafkaProducer<byte[], byte[]> producer, boolean ofController) throws Exception {
+    private double outage(Trio cluster, Admin admin, KafkaProducer<byte[], byte[]> producer, boolean ofController)
+            throws Exception {
         int controller = admin.describeMetadataQuorum().quorumInfo().get().leaderId();
         int victim = ofController ? controller : controller % Trio.NODES + 1;
         int partition = producer.partitionsFor("replicated").stream()
@@ -79,7 +79,8 @@ record ClusterOutageRow(boolean silent) implements Row {
         if (silent) {
             cluster.pause(victim);
             awaitOtherLeader(cluster, victim, partition);
-            try (var fresh = Payloads.producer(cluster.bootstrap(victim % Trio.NODES + 1), Map.of(ProducerConfig.ACKS_CONFIG, "all"))) {
+            try (var fresh = Payloads.producer(
+                    cluster.bootstrap(victim % Trio.NODES + 1), Map.of(ProducerConfig.ACKS_CONFIG, "all"))) {
                 return secondsUntilWritten(fresh, partition, began);
             }
         }
@@ -97,7 +98,8 @@ record ClusterOutageRow(boolean silent) implements Row {
         }
     }
 
-    private static double secondsUntilWritten(KafkaProducer<byte[], byte[]> producer, int partition, long began) throws Exception {
+    private static double secondsUntilWritten(KafkaProducer<byte[], byte[]> producer, int partition, long began)
+            throws Exception {
         producer.send(new ProducerRecord<>("replicated", partition, null, new byte[1]))
                 .get(1, TimeUnit.MINUTES);
         return Wait.secondsSince(began);

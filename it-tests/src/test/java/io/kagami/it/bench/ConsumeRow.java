@@ -1,7 +1,7 @@
 package io.kagami.it.bench;
 
-import java.nio.file.Path;
 import java.io.File;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -66,7 +66,8 @@ record ConsumeRow(String codec, boolean tls, boolean once) implements Row {
         Pair pair = lab.pair();
         String topic = pair.filled(system, codec);
         List<Path> segments = once ? pair.kagamiSegments(system, topic) : List.of();
-        Wait.until("a checkpoint covers the topic", PATIENCE, POLL, () -> segments.stream().allMatch(ConsumeRow::isCheckpointed));
+        Wait.until("a checkpoint covers the topic", PATIENCE, POLL, () -> segments.stream()
+                .allMatch(ConsumeRow::isCheckpointed));
         Machine.settle();
         return read(
                 pair.client(system, tls),
@@ -90,7 +91,8 @@ record ConsumeRow(String codec, boolean tls, boolean once) implements Row {
     }
 
     /** Reads all {@code total} records at least once. */
-    static Map<String, Double> read(Map<String, Object> config, String topic, long total, int secondsMin, long pid, Runnable beforePass) {
+    static Map<String, Double> read(
+            Map<String, Object> config, String topic, long total, int secondsMin, long pid, Runnable beforePass) {
         config.putAll(Map.of(
                 ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false,
                 ConsumerConfig.MAX_POLL_RECORDS_CONFIG, POLL_RECORDS,

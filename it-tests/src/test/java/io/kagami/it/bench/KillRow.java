@@ -50,7 +50,8 @@ record KillRow() implements Row {
         String topic = lab.filled(CODEC, PARTITIONS);
         long total = lab.options().records();
         Machine.settle();
-        try (KagamiServer server = KagamiServer.start(system, lab.dir(system), lab.options(), name() + "-" + run, Map.of())) {
+        try (KagamiServer server =
+                KagamiServer.start(system, lab.dir(system), lab.options(), name() + "-" + run, Map.of())) {
             server.mirror(lab.sourceBootstrap(), topic);
             Wait.until("half is mirrored", PATIENCE, LOOK, () -> count(server, topic) >= total / 2);
             // a reader may have seen what came since: nothing of it may be lost

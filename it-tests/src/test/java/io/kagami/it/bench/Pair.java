@@ -1,15 +1,15 @@
 package io.kagami.it.bench;
 
-import java.util.stream.Stream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import io.kagami.cli.demo.ForkedKafka;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;

@@ -1,10 +1,8 @@
 package io.kagami.it.bench;
 
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
-import org.apache.kafka.common.message.MetadataResponseData;
-import java.io.UncheckedIOException;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
@@ -15,6 +13,8 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -89,11 +89,12 @@ final class RawClient implements AutoCloseable {
             request.putInt(1);
             string(topic);
             request.put((byte) 0);
-            return new MetadataResponseData(new ByteBufferAccessor(call()), (short) 4).topics().find(topic).partitions().stream()
-                    .filter(each -> each.partitionIndex() == partition)
-                    .findFirst()
-                    .orElseThrow()
-                    .leaderId();
+            return new MetadataResponseData(new ByteBufferAccessor(call()), (short) 4)
+                    .topics().find(topic).partitions().stream()
+                            .filter(each -> each.partitionIndex() == partition)
+                            .findFirst()
+                            .orElseThrow()
+                            .leaderId();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

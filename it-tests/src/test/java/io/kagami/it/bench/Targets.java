@@ -409,7 +409,8 @@ final class Targets {
         String small = WarmClusterRow.TRANSACTIONS.name();
         all.add(times(small + " against kafka", Side.AT_LEAST, 5, 10, small, WarmClusterRow.COMMITS, Systems.KAFKA));
         String silence = ClusterOutageRow.SILENT.name();
-        all.add(times(silence + " against kafka", Side.AT_MOST, 0.7, 0.3, silence, ClusterOutageRow.OUTAGE, Systems.KAFKA));
+        all.add(times(
+                silence + " against kafka", Side.AT_MOST, 0.7, 0.3, silence, ClusterOutageRow.OUTAGE, Systems.KAFKA));
         String outage = ClusterOutageRow.KILLED.name();
         all.add(times(
                 outage + " against kafka", Side.AT_MOST, 0.3, 0.1, outage, ClusterOutageRow.OUTAGE, Systems.KAFKA));
@@ -433,8 +434,16 @@ final class Targets {
     /** The baseline of these is release 0.9.0. */
     private static void againstRelease(List<Target> all) {
         String bulk = WarmClusterRow.BULK.name();
-        all.add(times(bulk + " CPU against baseline", Side.AT_MOST, 0.85, 0.6, bulk, "broker CPU s/GiB", Systems.BASELINE));
-        all.add(times("kill -9: next new record against baseline", Side.AT_MOST, 0.6, 0.3, KILL, "outage s", Systems.BASELINE));
+        all.add(times(
+                bulk + " CPU against baseline", Side.AT_MOST, 0.85, 0.6, bulk, "broker CPU s/GiB", Systems.BASELINE));
+        all.add(times(
+                "kill -9: next new record against baseline",
+                Side.AT_MOST,
+                0.6,
+                0.3,
+                KILL,
+                "outage s",
+                Systems.BASELINE));
     }
 
     private static void largeCluster(List<Target> all) {

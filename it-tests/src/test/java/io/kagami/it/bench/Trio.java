@@ -1,8 +1,8 @@
 package io.kagami.it.bench;
 
-import io.kagami.it.support.Cli;
 import io.kagami.cli.demo.ForkedKafka;
 import io.kagami.it.support.Checkout;
+import io.kagami.it.support.Cli;
 import io.kagami.it.support.Ports;
 import java.io.IOException;
 import java.nio.file.Path;

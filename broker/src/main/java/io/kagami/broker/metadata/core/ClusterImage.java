@@ -1,7 +1,6 @@
 package io.kagami.broker.metadata.core;
 
 import io.kagami.mirror.MirrorSpec;
-import io.kagami.mirror.core.Feature;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

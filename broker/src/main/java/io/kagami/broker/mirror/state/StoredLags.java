@@ -40,16 +40,18 @@ record StoredLags(Cluster cluster, StateShards shards) implements LagStore {
         });
         // The present minimum ISR proves nothing, because operators lower it after a disaster.
         boolean replicated = !image.brokers().singleNode() || image.incidents().recoveryIndex() > 0;
-        boolean provisional = image.brokers().supports(Feature.PROVISIONAL_LAG) && !image.brokers().supports(Feature.FLUSHED_LAG);
+        boolean provisional = image.brokers().supports(Feature.PROVISIONAL_LAG)
+                && !image.brokers().supports(Feature.FLUSHED_LAG);
         return new Checkpoint(clock, samples, replicated && provisional);
     }
 
     @Override
     public CompletionStage<?> putLag(String mirror, LagClock clock, Map<MirrorPartition, LagSample> samples) {
-        return shardOf(mirror).thenCompose(shard -> shards.writeHere(shard, batch -> {
-            batch.putLag(new StoreKey.OfLagClock(mirror), clock, rows(mirror, samples));
-            return null;
-        }));
+        return shardOf(mirror)
+                .thenCompose(shard -> shards.writeHere(shard, batch -> {
+                    batch.putLag(new StoreKey.OfLagClock(mirror), clock, rows(mirror, samples));
+                    return null;
+                }));
     }
 
     private Map<StoreKey.OfLag, LagSample> rows(String mirror, Map<MirrorPartition, LagSample> samples) {

@@ -5,8 +5,6 @@ import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PartitionImage;
-import io.kagami.broker.mirror.core.StoreKey;
-import io.kagami.broker.mirror.core.StoreRecords;
 import io.kagami.broker.mirror.shard.LedShards;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Replica;
@@ -26,10 +24,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.Record;
-import org.apache.kafka.common.record.internal.RecordBatch;
-import org.apache.kafka.common.utils.Utils;
 
 /** The rules that hold at each step of every simulation. A broken one loses a record only if a rare fault follows at once. */
 final class StepAudit {
