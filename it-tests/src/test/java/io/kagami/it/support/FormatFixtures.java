@@ -50,6 +50,13 @@ public final class FormatFixtures {
 
     /** Points the mirror at the source's present port and expects a new record to arrive. */
     public static void assertContinues(KagamiProcess source, KagamiProcess kagami, String mirror, String topic) {
+        pointAt(source, kagami, mirror);
+        Fill.one(source.bootstrap(), topic);
+        Eventually.mirrored(SOON, source.bootstrap(), kagami.bootstrap(), List.of(topic));
+        RawComparer.assertIdentical(source.bootstrap(), kagami.bootstrap(), topic);
+    }
+
+    public static void pointAt(KagamiProcess source, KagamiProcess kagami, String mirror) {
         Cli.kagami(
                         "configs",
                         "--bootstrap-server",
@@ -62,8 +69,5 @@ public final class FormatFixtures {
                         "--add-config",
                         "bootstrap.servers=" + source.bootstrap())
                 .ok();
-        Fill.one(source.bootstrap(), topic);
-        Eventually.mirrored(SOON, source.bootstrap(), kagami.bootstrap(), List.of(topic));
-        RawComparer.assertIdentical(source.bootstrap(), kagami.bootstrap(), topic);
     }
 }
