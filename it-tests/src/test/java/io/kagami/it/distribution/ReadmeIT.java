@@ -23,12 +23,11 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Every command of the README does what the README says. The demo has {@link DemoIT}, a move {@code MoveIT}, and a server each test that starts one. */
+/** Every command of the README does what the README says. The demo has {@link DemoIT}, and a server each test that starts one. */
 @ExtendWith(Sources.class)
 class ReadmeIT {
     private static final String SHELL = "cli/bin/kagami ";
     private static final String DEMO = "cli/bin/kagami demo";
-    private static final String MOVE = "cli/bin/kagami move --from old:9092 --to new:9092 --topics all --dir ./move";
     private static final String SERVER = "cli/bin/kagami server --config cli/target/kagami/conf/kagami.properties";
     private static final String ADOPT = "kagami storage adopt ";
     private static final String TESTS = "mvn verify";
@@ -37,7 +36,7 @@ class ReadmeIT {
     @Test
     void everyCommandIsKnownAndTheMirrorCommandsWorkInTheirOrder(SourceKafka source) throws IOException {
         List<String> commands = commands("README.md");
-        assertThat(commands).contains(DEMO, MOVE, TESTS, SERVER);
+        assertThat(commands).contains(DEMO, TESTS, SERVER);
         assertThat(Checkout.read(Checkout.root().resolve(".ci/run")).lines())
                 .as("CI runs the README's test command")
                 .anyMatch(line -> line.startsWith(TESTS + " "));
@@ -49,7 +48,7 @@ class ReadmeIT {
         try (KagamiProcess kagami = KagamiProcess.start("readme")) {
             int ran = 0;
             for (String command : commands) {
-                if (List.of(DEMO, MOVE, TESTS, SERVER).contains(command)) {
+                if (List.of(DEMO, TESTS, SERVER).contains(command)) {
                     continue;
                 }
                 assertThat(command).startsWith(SHELL);
