@@ -1,6 +1,5 @@
 package io.kagami.it.storage;
 
-import io.kagami.protocol.JsonText;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.it.support.Cli;
@@ -11,6 +10,7 @@ import io.kagami.it.support.FullTier;
 import io.kagami.it.support.KagamiProcess;
 import io.kagami.it.support.Operator;
 import io.kagami.it.support.Reading;
+import io.kagami.protocol.JsonText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -90,7 +90,8 @@ class FormatVersion10IT {
 
     private static Map<String, String> keptCauses(KagamiProcess kagami) {
         Map<String, String> causes = new HashMap<>();
-        Map<?, ?> kept = (Map<?, ?>) JsonText.read(kagami.mirrors("kept", "dr", "--json").ok().out());
+        Map<?, ?> kept = (Map<?, ?>)
+                JsonText.read(kagami.mirrors("kept", "dr", "--json").ok().out());
         for (Object each : (List<?>) kept.get("items")) {
             Map<?, ?> item = (Map<?, ?>) each;
             causes.put((String) item.get("topic"), (String) item.get("cause"));
