@@ -127,6 +127,7 @@ class CutStallsTest {
             world.run(3_000);
 
             overwrite(world, 20);
+            world.await("the last record", 3_000, () -> world.log("state", 0).end() == 20);
             assertThat(world.operator.describe().health().cut().isProven()).isFalse();
             assertThat(records(world)).isEqualTo(20);
 

@@ -85,6 +85,9 @@ class BufferTest {
             fill(world);
             world.relay();
             world.mirror.run(10_000);
+            // A small remainder would stay in the buffer, so the last batch must be worth a drop by itself.
+            world.log(0).appendLarge(BUFFER_BYTES / 2);
+            world.mirror.run(10_000);
             assertThat(world.mirror.log(TOPIC, 0).start()).isEqualTo(world.log(0).end);
             world.mirror.await("the shutdown", world.simulated.nodes().get(0).stop()::isDone);
             world.mirror.run(120_000);

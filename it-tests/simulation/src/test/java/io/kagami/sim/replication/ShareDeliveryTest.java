@@ -23,6 +23,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
+import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.protocol.Errors;
@@ -221,6 +222,7 @@ class ShareDeliveryTest {
     @ValueSource(booleans = {true, false})
     void aLeaderThatIsCutOffFromItsPeersReportsItAndSendsItsMembersAway(boolean outgoing) {
         simulate(() -> {
+            leadApartFromTheCoordinator();
             produce(1);
             assertThat(offsets(member)).containsExactly(0L);
             assertThat(accept(member, 0)).isEqualTo(Errors.NONE);
@@ -246,6 +248,19 @@ class ShareDeliveryTest {
             links.forEach(Network.Link::restore);
             world.await("the end of the report", () -> findings(isolated).isEmpty());
         });
+    }
+
+    /** A leader notices its isolation only by its calls to another node. */
+    private void leadApartFromTheCoordinator() {
+        int coordinator = applications.client.retry(30_000, () -> applications.client.coordinator((byte) 0, "q"));
+        int leader = coordinator % 3 + 1;
+        if (world.leader(QUEUE.topic(), 0).id() == coordinator) {
+            applications.admin.reassign(QUEUE, List.of(leader, leader % 3 + 1, coordinator));
+            world.run(1_000);
+            applications.admin.elect(ElectionType.PREFERRED, QUEUE);
+            world.run(1_000);
+            applications.client.refresh();
+        }
     }
 
     private static List<Notice> findings(Node node) {
