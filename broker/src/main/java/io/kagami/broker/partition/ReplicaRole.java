@@ -209,6 +209,11 @@ public final class ReplicaRole {
                 && state.followerServes(replica, offset, node.nowMs().getAsLong(), recentMs);
     }
 
+    /** See {@link ReplicaState#isIsolated}. */
+    public synchronized boolean isIsolated(long lagMaxMs) {
+        return state != null && state.isIsolated(node.nowMs().getAsLong(), lagMaxMs);
+    }
+
     synchronized boolean watermarksAreCurrent() {
         return state == null || state.watermarksAreCurrent();
     }

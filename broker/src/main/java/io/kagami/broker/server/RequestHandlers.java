@@ -326,8 +326,10 @@ public final class RequestHandlers {
 
     private ShareLeader startShareLeader(NodeCalls calls, GroupCoordinator coordinator) {
         GroupSettings settings = node.options().groupOptions().consumers().get().settings();
+        int fetchWaitMaxMs = node.config().cluster().fetchWaitMaxMs();
         ShareLeader leader = started.add(
-                "share partitions", new ShareLeader(cluster, partitions, calls, coordinator, settings, node.clocks()));
+                "share partitions",
+                new ShareLeader(cluster, partitions, calls, coordinator, settings, fetchWaitMaxMs, node.clocks()));
         findings.add(leader::findings);
         return leader;
     }

@@ -8,6 +8,8 @@ import io.kagami.broker.group.core.share.ShareOffsets.Held;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.network.api.ShardUnavailable;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.broker.partition.Replica;
+import io.kagami.broker.partition.core.ReadLease;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.protocol.Causes;
 import java.util.List;
@@ -21,11 +23,13 @@ final class CoordinatorShareStore implements ShareStore {
     private final int nodeId;
     private final GroupCoordinator coordinator;
     private final Partitions partitions;
+    private final long isolationMs;
 
-    CoordinatorShareStore(int nodeId, GroupCoordinator coordinator, Partitions partitions) {
+    CoordinatorShareStore(int nodeId, GroupCoordinator coordinator, Partitions partitions, int fetchWaitMaxMs) {
         this.nodeId = nodeId;
         this.coordinator = coordinator;
         this.partitions = partitions;
+        this.isolationMs = ReadLease.durationMs(fetchWaitMaxMs);
     }
 
     @Override
@@ -49,16 +53,20 @@ final class CoordinatorShareStore implements ShareStore {
      */
     private List<ShareOffsets.Exchange> unfenced(int leader, String groupId, List<Write> writes) {
         ClusterImage image = partitions.image();
-        if (!image.topics()
-                .get(OffsetsTopic.NAME)
-                .partition(coordinator.partitionOf(groupId))
-                .ledBy(nodeId)) {
+        int shard = coordinator.partitionOf(groupId);
+        if (!image.topics().get(OffsetsTopic.NAME).partition(shard).ledBy(nodeId) || isIsolated(shard)) {
             return List.of();
         }
         return writes.stream()
                 .filter(write -> isLeader(leader, write, image))
                 .map(Write::exchange)
                 .toList();
+    }
+
+    /** An exchange that writes nothing would succeed here for as long as this broker cannot learn of its successor. */
+    private boolean isIsolated(int shard) {
+        return partitions.replica(OffsetsTopic.NAME, shard).orElse(null) instanceof Replica replica
+                && replica.role().isIsolated(isolationMs);
     }
 
     private static boolean isLeader(int leader, Write write, ClusterImage image) {

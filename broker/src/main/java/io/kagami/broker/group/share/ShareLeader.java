@@ -53,6 +53,7 @@ public final class ShareLeader implements AutoCloseable {
             NodeCalls calls,
             GroupCoordinator coordinator,
             GroupSettings settings,
+            int fetchWaitMaxMs,
             Clocks clocks) {
         this.nodeId = cluster.nodeId();
         this.partitions = partitions;
@@ -63,7 +64,7 @@ public final class ShareLeader implements AutoCloseable {
                 calls,
                 OffsetsTopic.NAME,
                 ShareStore.class,
-                new CoordinatorShareStore(nodeId, coordinator, partitions));
+                new CoordinatorShareStore(nodeId, coordinator, partitions, fetchWaitMaxMs));
         this.clocks = clocks;
     }
 

@@ -29,7 +29,7 @@ public final class ReadLease {
         /** The leader has responded to a fetch that was sent at this time, if only by omitting the unchanged partitions. */
         public void renew(long sentNanos, int fetchWaitMaxMs) {
             expiresNanos =
-                    sentNanos + Duration.ofMillis(2 * recentMs(fetchWaitMaxMs)).toNanos();
+                    sentNanos + Duration.ofMillis(durationMs(fetchWaitMaxMs)).toNanos();
         }
     }
 
@@ -40,6 +40,11 @@ public final class ReadLease {
     /** How long after a follower's last fetch its leader still sends consumers to it. The lease lasts twice as long, so none is sent back. */
     public static long recentMs(int fetchWaitMaxMs) {
         return fetchWaitMaxMs + MARGIN_MS;
+    }
+
+    /** After this long without a fetch, a leader and its follower count as cut off from each other. */
+    public static long durationMs(int fetchWaitMaxMs) {
+        return 2 * recentMs(fetchWaitMaxMs);
     }
 
     /** Whether a follower that made this offer is serving consumers. */

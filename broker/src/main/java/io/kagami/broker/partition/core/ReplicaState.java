@@ -7,6 +7,7 @@ import io.kagami.broker.metadata.core.ReplicationChange.IsrChange;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
@@ -173,6 +174,15 @@ public final class ReplicaState {
     public boolean followerServes(int replica, long offset, long nowMs, long recentMs) {
         FollowerProgress follower = followers.get(replica);
         return follower != null && follower.serves(offset, nowMs, recentMs);
+    }
+
+    /** On the leader: whether the ISR has followers, and none of them has been caught up within this time. */
+    public boolean isIsolated(long nowMs, long lagMaxMs) {
+        List<FollowerProgress> inSync = image.isr().stream()
+                .map(followers::get)
+                .filter(Objects::nonNull)
+                .toList();
+        return !inSync.isEmpty() && inSync.stream().allMatch(follower -> follower.lags(nowMs, lagMaxMs));
     }
 
     /** The lowest log start offset among the followers that are on active brokers or could be elected; Long.MAX_VALUE if there are none. */

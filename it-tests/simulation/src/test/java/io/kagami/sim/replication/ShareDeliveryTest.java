@@ -32,7 +32,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The delivery of records to the share group q on three nodes. */
 class ShareDeliveryTest {
@@ -219,10 +219,10 @@ class ShareDeliveryTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void aLeaderThatIsCutOffFromItsPeersReportsItAndSendsItsMembersAway(boolean outgoing) {
+    @CsvSource({"true,true", "true,false", "false,true", "false,false"})
+    void aLeaderThatIsCutOffFromItsPeersReportsItAndSendsItsMembersAway(boolean outgoing, boolean coordinates) {
         simulate(() -> {
-            leadApartFromTheCoordinator();
+            placeLeader(coordinates);
             produce(1);
             assertThat(offsets(member)).containsExactly(0L);
             assertThat(accept(member, 0)).isEqualTo(Errors.NONE);
@@ -250,12 +250,11 @@ class ShareDeliveryTest {
         });
     }
 
-    /** A leader notices its isolation only by its calls to another node. */
-    private void leadApartFromTheCoordinator() {
+    private void placeLeader(boolean onCoordinator) {
         int coordinator = applications.client.retry(30_000, () -> applications.client.coordinator((byte) 0, "q"));
-        int leader = coordinator % 3 + 1;
-        if (world.leader(QUEUE.topic(), 0).id() == coordinator) {
-            applications.admin.reassign(QUEUE, List.of(leader, leader % 3 + 1, coordinator));
+        int leader = onCoordinator ? coordinator : coordinator % 3 + 1;
+        if (world.leader(QUEUE.topic(), 0).id() != leader) {
+            applications.admin.reassign(QUEUE, List.of(leader, leader % 3 + 1, (leader + 1) % 3 + 1));
             world.run(1_000);
             applications.admin.elect(ElectionType.PREFERRED, QUEUE);
             world.run(1_000);
