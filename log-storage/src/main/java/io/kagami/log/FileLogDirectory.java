@@ -164,9 +164,8 @@ public final class FileLogDirectory implements LogDirectory {
         opened = true;
         refused.putAll(refusals);
         long begun = clock.millis();
-        int loaders = clean || parallel == 1 ? parallel : Math.max(parallel, RecoveryLoop.DISK_THREADS);
         RecoveryLoop.forEach(
-                disk, loaders, found.stream().sorted(DirectoryNames.ORDER).toList(), name -> openFirst(name)
+                disk, parallel, found.stream().sorted(DirectoryNames.ORDER).toList(), name -> openFirst(name)
                         .ifPresent(this::add));
         LOG.atInfo()
                 .addKeyValue("directory", root)

@@ -340,7 +340,7 @@ public enum BrokerKey {
             "2",
             ints(1, 1024),
             Update.DYNAMIC,
-            "Threads per log directory that load logs at startup. Shutdown uses at least 8, and so does a recovery unless this is 1."),
+            "Threads per log directory that load logs at startup. Shutdown uses at least 8."),
     NUM_PARTITIONS("num.partitions", "1", ints(1, 100_000), Update.READ_ONLY, "Default partition count of new topics."),
     REPLICATION_FACTOR(
             "default.replication.factor",
