@@ -29,13 +29,13 @@ public enum Remedy {
                     "leaves them only in salvage files, or nowhere with salvage=false"),
             "recover NAME --topics TOPICS --from-scratch"),
     STOP_TOPIC(
-            "If that was a mistake, run `kagami mirrors undo NAME --topics TOPICS`",
+            "If that was a mistake, " + UndoAdvice.FOR_TOPICS.offer(),
             new Destructive(
                     "If it was intended, run `kagami mirrors accept NAME --topics TOPICS`",
                     "deletes the records and their group offsets"),
             "kept NAME --topics TOPICS"),
     REPLACE_TOPIC(
-            "The destination keeps its records. If that was a mistake, run `kagami mirrors undo NAME --topics TOPICS`",
+            "The destination keeps its records. If that was a mistake, " + UndoAdvice.FOR_TOPICS.offer(),
             new Destructive(
                     "To mirror the new topic instead, run `kagami mirrors accept NAME --topics TOPICS`",
                     "loses all old records and group offsets"),
@@ -62,13 +62,13 @@ public enum Remedy {
             "recover NAME --topics TOPICS"),
     RAISE_FETCH_LIMIT("Raise mirror.fetch.hard.max.bytes and restart the broker", "recover NAME --topics TOPICS"),
     ACCEPT_GAP(
-            "If the source has deleted records by mistake, run `kagami mirrors undo NAME --topics TOPICS`",
+            "If the source has deleted records by mistake, " + UndoAdvice.FOR_TOPICS.offer(),
             new Destructive(
                     "To continue at the source's log start offset, run `kagami configs alter --entity-type cluster-mirrors"
                             + " --entity-name {mirror} --add-config retention.gap.policy=continue` and then recover the topic",
                     "deletes all records before the gap")),
     DELETE_KEPT_RECORDS(
-            "If the source has deleted them by mistake, run `kagami mirrors undo {mirror} --topics {topic}`",
+            "If the source has deleted them by mistake, " + UndoAdvice.FOR_TOPIC.offer(),
             new Destructive(
                     "To continue at the source's log start offset instead, run `kagami mirrors accept {mirror} --topics {topic}`",
                     "deletes them")),

@@ -419,8 +419,8 @@ public enum StatusCode {
     CONFIG_REFUSED(DIFFERS, config("{config}={source} on the source is not synced: {reason}")),
     CONFIG_HELD(
             DIFFERS,
-            config(
-                    "held until `kagami mirrors undo {mirror} --topics {topic}` reverses it, or `kagami mirrors accept {mirror} --topics {topic}` deletes the held records: {change}")),
+            config("held until " + UndoAdvice.FOR_CONFIG.offer()
+                    + ", or `kagami mirrors accept {mirror} --topics {topic}` deletes the held records: {change}")),
     CONFIG_NOT_APPLIED(DIFFERS, config("held and not applied: {change}")),
     HELD_AFTER_STOP(
             DIFFERS,
