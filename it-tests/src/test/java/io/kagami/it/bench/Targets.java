@@ -392,6 +392,7 @@ final class Targets {
 
     private static void cluster(List<Target> all) {
         String row = WarmClusterRow.BULK.name();
+        all.add(times(row + " MB/s against kafka", Side.AT_LEAST, 2.2, 4, row, "MB/s", Systems.KAFKA));
         all.add(times(row + " MB/s against bare", Side.AT_LEAST, 0.75, 0.9, row, "MB/s", Systems.BARE));
         all.add(times(row + " CPU against kafka", Side.AT_MOST, 0.9, 0.5, row, "broker CPU s/GiB", Systems.KAFKA));
         all.add(times(row + " RSS against kafka", Side.AT_MOST, 0.5, 0.25, row, "peak RSS MiB", Systems.KAFKA));

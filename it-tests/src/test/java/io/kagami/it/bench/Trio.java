@@ -141,7 +141,7 @@ record Trio(List<Integer> ports, List<Long> pids, Step stop) implements AutoClos
     }
 
     String bootstrap() {
-        return ports.stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(","));
+        return IntStream.rangeClosed(1, ports.size()).mapToObj(this::bootstrap).collect(Collectors.joining(","));
     }
 
     Admin admin() {

@@ -82,14 +82,12 @@ final class PartitionRecords implements RecordLog {
     @Override
     public CompletionStage<Void> force() {
         long endOffset = partition.view().endOffset();
-        return partition.force().thenCompose(forced -> committed(endOffset));
-    }
-
-    private CompletionStage<Void> committed(long endOffset) {
-        return partition.committed(tenure, endOffset, COMMIT_TIMEOUT_MS).whenComplete((done, failure) -> {
-            if (failure != null) {
-                uncertainCommits.incrementAndGet();
-            }
-        });
+        return partition.force().thenCompose(forced -> partition
+                .committed(tenure, endOffset, COMMIT_TIMEOUT_MS)
+                .whenComplete((done, failure) -> {
+                    if (failure != null) {
+                        uncertainCommits.incrementAndGet();
+                    }
+                }));
     }
 }
