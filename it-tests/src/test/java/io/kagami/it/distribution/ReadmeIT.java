@@ -60,7 +60,7 @@ class ReadmeIT {
                 ran++;
             }
             assertThat(ran).isGreaterThanOrEqualTo(4);
-            assertThat(kagami.states("from-prod")).containsEntry("orders-0", "STOPPED");
+            assertThat(kagami.states("prod")).containsEntry("orders-0", "STOPPED");
             kagami.sigterm();
             adopt(commands("docs/mirror/failback-to-kagami.md"), kagami);
         }
