@@ -35,6 +35,15 @@ public final class TxnShard implements Shard<TxnOutcome> {
     /** Every ID counts with room for a small transaction, which therefore is no growth. */
     private static final long PARTITIONS_BYTES_MIN = 1024;
 
+    private static final Set<Errors> FINAL_ERRORS = Set.of(
+            Errors.INVALID_PRODUCER_ID_MAPPING,
+            Errors.INVALID_TXN_STATE,
+            Errors.PRODUCER_FENCED,
+            Errors.TRANSACTION_ABORTABLE);
+
+    /** A tombstone of the empty ID, which no producer can have. */
+    private static final TxnRecord NO_OP = new TxnRecord("", null);
+
     private record Deadline(long atMs, String id) {}
 
     private final TxnLimits limits;
@@ -254,8 +263,13 @@ public final class TxnShard implements Shard<TxnOutcome> {
         return TxnOutcome.write(txn, token, TxnAnswer.goOn(txn.producerId(), txn.epoch()));
     }
 
+    /**
+     * A coordinator that was paused or cut off may have a successor, and outdated state. So an error that follows from the state, and that the
+     * producer does not retry, is sent only after a record is committed.
+     */
     private static TxnOutcome refuse(long token, Errors error) {
-        return TxnOutcome.reply(token, TxnAnswer.refused(error));
+        TxnOutcome refusal = TxnOutcome.reply(token, TxnAnswer.refused(error));
+        return FINAL_ERRORS.contains(error) ? new TxnOutcome(List.of(NO_OP), refusal.replies()) : refusal;
     }
 
     /** @param version of the protocol: 2 when the partitions come with the records themselves */
@@ -290,7 +304,7 @@ public final class TxnShard implements Shard<TxnOutcome> {
 
     /** Whether the partition belongs to the producer's transaction; TRANSACTION_ABORTABLE when it does not. Changes nothing. */
     public TxnOutcome onVerify(long token, Producer who, TopicPartition partition) {
-        return TxnOutcome.reply(token, TxnAnswer.refused(verify(who, partition)));
+        return refuse(token, verify(who, partition));
     }
 
     /** As {@link #onVerify}. */
@@ -393,7 +407,7 @@ public final class TxnShard implements Shard<TxnOutcome> {
                 && txn.epoch() == ending.epoch();
         return current
                 ? TxnOutcome.write(txn.ended(nowMs), token, TxnAnswer.goOn(txn.producerId(), txn.epoch()))
-                : refuse(token, Errors.INVALID_TXN_STATE);
+                : TxnOutcome.reply(token, TxnAnswer.refused(Errors.INVALID_TXN_STATE));
     }
 
     /** Forgets ids that have been idle for too long, at most so many. */
