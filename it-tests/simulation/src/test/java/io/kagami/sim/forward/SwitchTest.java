@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Forwarding.Stage;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -24,6 +25,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The drain of a forwarded topic. */
 class SwitchTest {
+    @Test
+    void aForwardWaitsForTheFirstFetchOfANewTopic() {
+        ForwardWorld.simulate(world -> {
+            world.source.links().forEach(link -> link.delay(500, 0));
+            world.source.create("new", 1);
+            ok(world.operator.start("new"));
+            world.mirror.await("the alignment", () -> world.mirror.phase("new") == Phase.MIRRORING);
+
+            ok(world.operator.forward("new"));
+        });
+    }
+
     @Test
     void aPauseThatOvertakesAForwardLeavesTheTopicUnforwarded() {
         ForwardWorld.simulate(world -> {

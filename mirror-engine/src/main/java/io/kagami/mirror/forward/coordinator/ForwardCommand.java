@@ -6,8 +6,10 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Forwarding.Stage;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.Verdict;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.operation.TopicResults;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -16,6 +18,8 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.source.WriteAccess;
 import io.kagami.mirror.status.ForwardStatus;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -113,7 +117,7 @@ public record ForwardCommand(
     }
 
     private CompletableFuture<Map<String, Notice>> refusals(List<String> topics) {
-        return leaders.statuses(topics).thenCompose(statuses -> {
+        return measuredStatuses(topics).thenCompose(statuses -> {
             Map<String, Notice> refusals = new HashMap<>();
             statuses.all().forEach(part -> {
                 String problem = part.isUnknown()
@@ -144,6 +148,24 @@ public record ForwardCommand(
                         return refusals;
                     });
         });
+    }
+
+    /** A partition that has just started has no lag until its first fetch response, which says nothing about the source. */
+    private CompletableFuture<StatusSnapshot> measuredStatuses(List<String> topics) {
+        long deadlineMs = mirror.executor().elapsedMs() + ForwardStatus.LAG_MS_MAX;
+        return leaders.statuses(topics).thenCompose(first -> mirror.flow()
+                .iterate(
+                        first,
+                        statuses -> mirror.executor().elapsedMs() >= deadlineMs
+                                || statuses.all().noneMatch(ForwardCommand::awaitsFirstFetch),
+                        statuses -> mirror.flow().delay(Flow.RETRY_MS).thenCompose(due -> leaders.statuses(topics))));
+    }
+
+    private static boolean awaitsFirstFetch(PartitionStatus part) {
+        return !part.isUnknown()
+                && part.reportedPhase() == Phase.MIRRORING
+                && part.fetch().lag() < 0
+                && part.fetch().caughtUpAtMs() < 0;
     }
 
     /** Waits for all brokers, because a leader with older metadata gives producers a permanent error. */
