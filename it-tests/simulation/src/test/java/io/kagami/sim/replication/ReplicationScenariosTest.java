@@ -2,6 +2,7 @@ package io.kagami.sim.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.partition.replication.StampFile;
@@ -17,9 +18,11 @@ import io.kagami.sim.replication.Write.Transaction;
 import io.kagami.sim.replication.Write.Transaction.State;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.IsolationLevel;
@@ -252,6 +255,39 @@ class ReplicationScenariosTest {
             assertThat(records.consume(PARTITION, 0, history.knownEnd()))
                     .hasSize((int) marker)
                     .allMatch(record -> record.offset() < marker);
+        });
+    }
+
+    /** The old coordinator does not know the producer's epoch, and PRODUCER_FENCED would end the application. */
+    @Test
+    void aDeposedCoordinatorDoesNotFenceAProducer() {
+        simulate(3, () -> {
+            TransactionalProducer producer = new TransactionalProducer(world, "txn", List.of());
+            Supplier<Integer> initialize = () -> {
+                producer.initialize();
+                return producer.findCoordinator();
+            };
+            Node deposed = world.node(producer.client.retry(WAIT_MS, initialize));
+            Health.awaitRecovery(world);
+            InetAddress own = deposed.machine().address();
+            world.nodes().stream()
+                    .filter(node -> !node.equals(deposed))
+                    .map(node -> node.machine().address())
+                    .forEach(peer -> {
+                        world.network().link(own, peer).cut();
+                        world.network().link(peer, own).cut();
+                    });
+            Network.Link toDeposed =
+                    world.network().link(producer.client.process().machine().address(), own);
+            toDeposed.cut();
+            world.sleep(15_000);
+            assertThat(producer.client.retry(WAIT_MS, initialize)).isNotEqualTo(deposed.id());
+            toDeposed.restore();
+
+            producer.useCoordinator(deposed.id());
+            assertThatThrownBy(() -> producer.end(new Transaction(State.OPEN), true))
+                    .isInstanceOfSatisfying(RequestFailed.class, failure -> assertThat(failure.error())
+                            .isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE));
         });
     }
 

@@ -66,6 +66,10 @@ final class TransactionalProducer extends Workload {
         return coordinator;
     }
 
+    void useCoordinator(int node) {
+        coordinator = node;
+    }
+
     void initialize() {
         findCoordinator();
         InitProducerIdRequestData request =
