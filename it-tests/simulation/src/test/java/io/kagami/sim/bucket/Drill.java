@@ -23,6 +23,7 @@ import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Violation;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -154,10 +155,13 @@ final class Drill {
             if (topics.isEmpty() || (cuts != null && reachesCut(operator, topics, cuts))) {
                 return;
             }
+            // A refusal of one topic leaves the others at the cut, where the cut's audit judges them.
+            Map<String, TopicImage> remaining = cluster.node.cluster().image().topics();
             MirrorResponse response = operator.stop(String.join(",", topics), Permit.FORCE);
             require(Operator.errorOf(response) == 0, Invariant.FAILOVER, () -> "refuses a failover: " + response);
             point.logs().forEach((id, log) -> {
-                if (point.topic(id).mirrored()) {
+                if (point.topic(id).mirrored()
+                        && remaining.get(point.topic(id).name()).mirrored()) {
                     checkLog(id, log, Invariant.BUCKET_POINT);
                 }
             });

@@ -37,13 +37,20 @@ final class AdviceAudit {
      * @param endsHold whether it gives up the held records
      * @param recreates whether it deletes the source's topic
      * @param handsOver whether it gives the source Kagami's configs, so that the count applies there too
+     * @param undoes whether it gives the source its earlier configs
      */
-    record Preview(long counted, boolean endsHold, boolean recreates, boolean handsOver) {
+    record Preview(long counted, boolean endsHold, boolean recreates, boolean handsOver, boolean undoes) {
+        static final Preview UNDO = new Preview(0, false, true, false, true);
+
         static final Preview NOTHING = counting(0);
         static final Preview EVERYTHING = counting(Long.MAX_VALUE);
 
         /** For an event on the source, which Kagami may follow. {@link LastCopyAudit} judges those. */
         static final Preview FOLLOWS_SOURCE = new Preview(0, true, false, false);
+
+        Preview(long counted, boolean endsHold, boolean recreates, boolean handsOver) {
+            this(counted, endsHold, recreates, handsOver, false);
+        }
 
         static Preview counting(long counted) {
             return new Preview(counted, false, false, false);
@@ -76,6 +83,7 @@ final class AdviceAudit {
     /** The origin's configs when Kagami last followed it. A push changes the present ones. */
     private Map<String, String> intended;
 
+    private boolean hasCompacted;
     private Map<String, String> kagamiConfigs = Map.of();
     private List<Row> onKagami = List.of();
     private List<Row> onOrigin = List.of();
@@ -123,6 +131,7 @@ final class AdviceAudit {
     void onSourceChange() {
         if (world.role(topic).followsSource()) {
             intended = origin.target.configs(topic);
+            hasCompacted |= compacts(intended);
         }
         onOrigin = rows(origin.consume(topic));
         markRemovable(onOrigin, onOrigin);
@@ -175,6 +184,10 @@ final class AdviceAudit {
         if (image != null) {
             String committer = clients.position(Site.GROUP, topic, 0).metadata();
             require(step, !other.mirror.equals(committer), () -> "Kagami has the group's offset of " + other);
+        }
+        if (preview.undoes() && hasCompacted && compacts(origin.target.configs(topic))) {
+            // The compaction that returns also covers the records that were written without it.
+            intended = origin.target.configs(topic);
         }
         markRemovable(onKagami, kagamiNow);
         markRemovable(onOrigin, originNow);

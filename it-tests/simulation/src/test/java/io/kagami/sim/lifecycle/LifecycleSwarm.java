@@ -388,6 +388,10 @@ public final class LifecycleSwarm {
         }
         // The operator's file has no throttle and excludes nothing.
         commands.apply(Map.of(), false);
+        if (relays.isPresent()) {
+            // A relay waits for the cut, which any paused topic can hold back.
+            LifecycleWorld.TOPICS.forEach(name -> finish(name, Remedies.Goal.EITHER));
+        }
         for (String name : LifecycleWorld.TOPICS) {
             finish(name, Remedies.Goal.EITHER);
             relays.ifPresent(each -> each.check(name));

@@ -249,7 +249,7 @@ final class TrustingOperator {
         steps.take(
                 site,
                 "the undo of " + topic,
-                Map.of(topic, new Preview(0, false, true, false)),
+                Map.of(topic, Preview.UNDO),
                 () -> world.simulated.note(
                         "RESULT",
                         site.operator
