@@ -28,6 +28,9 @@ import java.util.stream.Stream;
 
 /** Finds the items in the logs of a topic, from what its leaders and the source have said. Used on the mirror's loop only. */
 record LogItems(MirrorContext mirror, ConfigSync configs) {
+    private static final String HOLD_COUNT =
+            "the topic may have more records that the source lacks; the count has only those that accepting removes at once, and the others then follow the topic's retention";
+
     /** What the source has under a topic's name. */
     enum OnSource {
         SAME,
@@ -221,7 +224,7 @@ record LogItems(MirrorContext mirror, ConfigSync configs) {
                         whole(parts),
                         false,
                         false,
-                        policy == null ? null : "cleanup.policy would become " + Printable.text(policy),
+                        HOLD_COUNT + (policy == null ? "" : "; cleanup.policy would become " + Printable.text(policy)),
                         topic.role().isStopping() || topic.role().isHandingOver()
                                 ? "a failover or a handover of the topic is running; wait for its end"
                                 : null));

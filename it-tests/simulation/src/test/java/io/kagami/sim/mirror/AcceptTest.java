@@ -162,6 +162,16 @@ class AcceptTest extends KeptScenarios {
 
     @Test
     @Tag("full")
+    void aHoldAfterAFailoverExplainsACountBelowItsRecords() {
+        simulate(1, () -> {
+            hold("t1", "retention.ms", "1000");
+            ok(world.operator.stop("t1"));
+            assertThat(assertKept("t1", Cause.HELD_AFTER_FAILOVER, 0).detail()).isNotBlank();
+        });
+    }
+
+    @Test
+    @Tag("full")
     void aHaltedPartitionContinues() {
         simulate(1, () -> {
             hold("t1", "retention.ms", "1000");
