@@ -224,6 +224,11 @@ public final class Auditor {
                         || topic.partition(number).offline().contains(node.id())) {
                     continue;
                 }
+                if (replica.view().localStartOffset() > replica.view().startOffset()
+                        && !topic.partition(number).isr().contains(node.id())) {
+                    // The bucket may have another history by now, which this replica neither has nor serves.
+                    continue;
+                }
                 ReplicaLog log = logs.computeIfAbsent(
                         List.of(node.id(), topic.id(), topic.incarnation(), number), key -> new ReplicaLog());
                 ReplicaLog.Change change = log.follow(replica.view(), world.evicted(node, replica), compacted);
