@@ -230,6 +230,15 @@ class CheckerTest {
     }
 
     @Test
+    void theFilesThatARestartOpensAreNoGrowthUnlessTheyStayOpen() {
+        assertThat(Growth.judge(rounds(3, Measure.OPEN_FILES, 345, 270, 400, 272, 402, 270, 400), findings))
+                .containsValue(0.0);
+        expect();
+        Growth.judge(rounds(3, Measure.OPEN_FILES, 345, 270, 400, 272, 402, 399, 400), findings);
+        expect(Kind.GROWTH);
+    }
+
+    @Test
     void aLongRunHasTooFewRounds() {
         assertThat(Growth.judge(rounds(Faults.SURVIVOR, Measure.THREADS, 100, 100, 100), findings))
                 .isEmpty();

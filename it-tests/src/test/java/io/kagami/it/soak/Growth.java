@@ -83,11 +83,15 @@ final class Growth {
     }
 
     private static double percent(List<Sample> base, List<Sample> other) {
-        return Math.round(1000 * (median(other) / median(base) - 1)) / 10.0;
+        return Math.round(1000 * (level(other) / level(base) - 1)) / 10.0;
     }
 
-    private static double median(List<Sample> series) {
+    /** The median. A restart opens every log, and the idle ones stay open for two minutes, so the files of such a node count at their minimum. */
+    private static double level(List<Sample> series) {
         double[] values = series.stream().mapToDouble(Sample::value).sorted().toArray();
-        return (values[(values.length - 1) / 2] + values[values.length / 2]) / 2;
+        Sample any = series.get(0);
+        return any.measure() == Measure.OPEN_FILES && any.node() != Faults.SURVIVOR
+                ? values[0]
+                : (values[(values.length - 1) / 2] + values[values.length / 2]) / 2;
     }
 }
