@@ -18,9 +18,13 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The real file system. Knows how many files it has open, against what the process may have. */
 public final class FileDisk implements Disk {
+    private static final Logger LOG = LoggerFactory.getLogger(FileDisk.class);
+
     /** The JDK copies a heap buffer into a direct one of the same size and keeps that per thread; this bounds it. */
     private static final int HEAP_WRITE_BYTES = 1 << 20;
 
@@ -252,18 +256,27 @@ public final class FileDisk implements Disk {
         public Optional<WriteBuffer> bufferIfCold(int bytes) throws IOException {
             return size() >= COLD_BYTES_MIN
                             && disk.directWrites(path.getParent().getParent()).isSupported()
-                            && !isMostlyCached()
+                            && isCold()
                     ? disk.alignedBuffers.take(bytes, 0)
                     : Optional.empty();
         }
 
-        private boolean isMostlyCached() throws IOException {
+        private boolean isCold() throws IOException {
             long step = size() / CACHE_SAMPLES;
             int cached = 0;
-            for (int i = 0; i < CACHE_SAMPLES; i++) {
-                cached += channel.map(MapMode.READ_ONLY, i * step + step / 2, 1).isLoaded() ? 1 : 0;
+            try {
+                for (int i = 0; i < CACHE_SAMPLES; i++) {
+                    cached += channel.map(MapMode.READ_ONLY, i * step + step / 2, 1)
+                                    .isLoaded()
+                            ? 1
+                            : 0;
+                }
+            } catch (IOException | UnsupportedOperationException e) {
+                // The process may be out of mappings. The ordinary read that follows reports a disk fault.
+                LOG.debug("{} cannot be mapped, so it is read through the page cache", path, e);
+                return false;
             }
-            return 2 * cached >= CACHE_SAMPLES;
+            return 2 * cached < CACHE_SAMPLES;
         }
 
         @Override
