@@ -266,10 +266,9 @@ public final class FileDisk implements Disk {
             int cached = 0;
             try {
                 for (int i = 0; i < CACHE_SAMPLES; i++) {
-                    cached += channel.map(MapMode.READ_ONLY, i * step + step / 2, 1)
-                                    .isLoaded()
-                            ? 1
-                            : 0;
+                    if (channel.map(MapMode.READ_ONLY, i * step + step / 2, 1).isLoaded()) {
+                        cached++;
+                    }
                 }
             } catch (IOException | UnsupportedOperationException e) {
                 // The process may be out of mappings. The ordinary read that follows reports a disk fault.
