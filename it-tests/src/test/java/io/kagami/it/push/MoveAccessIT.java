@@ -100,7 +100,23 @@ class MoveAccessIT {
                             .doesNotContain(Canary.password("mover"));
                 }
             }
+
+            Fill.create(source.plaintext(), "ledger", 1, Map.of());
+            allow(source, "ALLOW mover ALL TOPIC ledger", "ALLOW other DESCRIBE TOPIC ledger");
+            allow(target, "ALLOW mover ALL TOPIC ledger");
+            assertThat(planWarnings(fromFile, toFile, "ledger"))
+                    .as("only the move itself may read or write")
+                    .contains("ACLS_MISSING");
+            allow(source, "ALLOW other READ TOPIC ledger");
+            assertThat(planWarnings(fromFile, toFile, "ledger")).doesNotContain("ACLS_MISSING");
         }
+    }
+
+    private static List<String> planWarnings(String fromFile, String toFile, String topic) {
+        return MoveRun.fresh("access-plan")
+                .run("--from-config", fromFile, "--to-config", toFile, "--topics", topic, "--acls", "--dry-run")
+                .is(0, "PLANNED")
+                .values("warnings", "code");
     }
 
     private static SecuredKafka start(String name) throws Exception {
