@@ -11,6 +11,7 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.cut.core.CutPlan;
 import io.kagami.mirror.cut.core.LogScan;
 import io.kagami.mirror.cut.core.PartitionCut;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Moment;
 import io.kagami.mirror.peer.LeaderCalls.Commit;
 import io.kagami.mirror.peer.LeaderCalls.CommitResult;
@@ -70,6 +71,9 @@ public final class PartitionLeaders {
     /** Describe must respond before the CLI's request timeout. */
     private static final long DESCRIBE_TIMEOUT_MAX_MS = 15_000;
 
+    /** Covers a broker session and an election. */
+    private static final long LEADER_CHANGE_MS = 15_000;
+
     private static final long FLUSH_TIMEOUT_MS = 10_000;
     private static final long ALLOWANCE_MAX_MS = 30_000;
     private static final int REPORTS_PER_BATCH = 1_000;
@@ -85,6 +89,15 @@ public final class PartitionLeaders {
     private record Response<T>(int node, List<MirrorPartition> partitions, T value, Throwable failure) {
         String reason() {
             return Texts.reason(failure);
+        }
+
+        /** Whether another leader may soon respond. A partition without any leader is offline for longer. */
+        boolean lostLeader() {
+            return failure != null
+                    && switch (Errors.forCode(Refused.codeOf(failure))) {
+                        case BROKER_NOT_AVAILABLE, COORDINATOR_NOT_AVAILABLE, NOT_LEADER_OR_FOLLOWER -> true;
+                        default -> false;
+                    };
         }
     }
 
@@ -142,6 +155,34 @@ public final class PartitionLeaders {
                                 : request.apply(peers.on(node, LeaderCalls.class, mirrorName, timeoutMs), led))
                 .handle((value, failure) -> new Response<>(node, led, value, failure))));
         return Tasks.all(responses);
+    }
+
+    /** For work that changes nothing. A partition whose leader fails meanwhile is inspected by its next leader. */
+    private <T> CompletableFuture<List<Response<T>>> inspect(
+            List<MirrorPartition> partitions,
+            BiFunction<LeaderCalls, List<MirrorPartition>, CompletionStage<T>> request) {
+        return inspect(partitions, mirror.executor().elapsedMs() + LEADER_CHANGE_MS, request);
+    }
+
+    private <T> CompletableFuture<List<Response<T>>> inspect(
+            List<MirrorPartition> partitions,
+            long lastAttemptMs,
+            BiFunction<LeaderCalls, List<MirrorPartition>, CompletionStage<T>> request) {
+        return call(partitions, WORK_TIMEOUT_MS, request).thenCompose(responses -> {
+            List<MirrorPartition> lost = responses.stream()
+                    .filter(Response::lostLeader)
+                    .flatMap(response -> response.partitions().stream())
+                    .toList();
+            if (lost.isEmpty() || mirror.executor().elapsedMs() >= lastAttemptMs) {
+                return completedFuture(responses);
+            }
+            return mirror.flow()
+                    .delay(Flow.RETRY_MS)
+                    .thenCompose(later -> inspect(lost, lastAttemptMs, request))
+                    .thenApply(repeated -> Stream.concat(
+                                    responses.stream().filter(response -> !response.lostLeader()), repeated.stream())
+                            .toList());
+        });
     }
 
     private Refused noLeader(List<MirrorPartition> partitions) {
@@ -395,9 +436,8 @@ public final class PartitionLeaders {
 
     public CompletableFuture<TruncationPreview> previewTruncation(
             LocalTopic topic, Set<Permit> permits, List<KnownCommon.Memory> sourceMemory) {
-        return call(
+        return inspect(
                         mirror.partitionsOf(topic),
-                        WORK_TIMEOUT_MS,
                         (peer, led) -> peer.previewTruncation(LeaderCalls.Topic.of(topic), led, permits, sourceMemory))
                 .thenApply(responses -> responses.stream()
                         .map(response -> response.failure() == null
@@ -425,9 +465,8 @@ public final class PartitionLeaders {
 
     /** One for each partition. */
     public CompletableFuture<Map<MirrorPartition, CutPlan>> planCut(Map<MirrorPartition, PartitionCut> cuts) {
-        return call(
+        return inspect(
                         List.copyOf(cuts.keySet()),
-                        WORK_TIMEOUT_MS,
                         (peer, led) -> peer.planCut(led.stream().collect(Collectors.toMap(id -> id, cuts::get))))
                 .thenApply(responses -> {
                     Map<MirrorPartition, CutPlan> all = new LinkedHashMap<>();

@@ -247,6 +247,10 @@ public final class MirrorWorld {
         return world.node(topic(topic).partition(partition).leader());
     }
 
+    public Node coordinator() {
+        return world.node(auditor.image().coordinatorShard(MIRROR).orElseThrow().leader());
+    }
+
     /** Kills all nodes, or cuts their power, as the seed decides, and restarts them. */
     public void crash() {
         crash(random.nextBoolean());

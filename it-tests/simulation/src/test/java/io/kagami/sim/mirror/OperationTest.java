@@ -21,7 +21,6 @@ import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.MirrorOperation.State;
 import io.kagami.sim.mirror.Operator.CliResult;
 import io.kagami.sim.world.Drive;
-import io.kagami.sim.world.Node;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -46,18 +45,13 @@ class OperationTest {
         });
     }
 
-    private static Node coordinator(MirrorWorld world) {
-        return world.world.node(
-                world.auditor.image().coordinatorShard(MIRROR).orElseThrow().leader());
-    }
-
     private static MirrorTopicsRequest request(String id, String topics, String... options) {
         return new MirrorTopicsRequest(MIRROR, List.of(topics.split(",")), List.of(), List.of(options), id, null, null);
     }
 
     /** Sends the command to the coordinator itself, so that no node repeats it when that one fails. Returns when it is stored. */
     private static void begin(MirrorWorld world, PrivateApi api, MirrorTopicsRequest request) {
-        world.operator.via(coordinator(world), () -> {
+        world.operator.via(world.coordinator(), () -> {
             world.operator.async(() -> world.operator.command(api, request));
             awaitRunning(world);
         });
@@ -95,7 +89,7 @@ class OperationTest {
             assertThat(describe(world, "a"))
                     .extracting(MirrorOperation::state, MirrorOperation::done, MirrorOperation::total)
                     .containsExactly(State.DRAINING, 0, 2);
-            world.kill(coordinator(world), false);
+            world.kill(world.coordinator(), false);
             world.source.produce(world.source.log("t0", 1));
 
             CliResult waited = world.operator.cli("mirrors", "--wait", "a", "--mirror", MIRROR, "--json");
@@ -113,13 +107,13 @@ class OperationTest {
     void theCliGetsTheResultFromAnotherBrokerWhenItsOwnIsKilled() {
         mirroring(
                 3,
-                world -> world.operator.via(coordinator(world), () -> {
+                world -> world.operator.via(world.coordinator(), () -> {
                     var drain = world.operator.async(() -> world.operator.cli(
                             "mirrors", "--stop", "--drain", "--mirror", MIRROR, "--topics", "all", "--json"));
                     awaitRunning(world);
                     String id =
                             world.auditor.operations().running().get(0).status().id();
-                    world.kill(coordinator(world), false);
+                    world.kill(world.coordinator(), false);
                     assertThat(drain.join().exitCode()).as(drain.join().err()).isZero();
                     assertThat(drain.join().json().get("operationId")).isEqualTo(id);
                     assertThat((List<?>) drain.join().json().get("topics")).hasSize(2);
@@ -137,7 +131,7 @@ class OperationTest {
             assertThat(ok(world.operator.stop("t[0]", Permit.FORCE)).warnings())
                     .as("of the running start")
                     .hasSize(1);
-            world.kill(coordinator(world), true);
+            world.kill(world.coordinator(), true);
             reconnects.forEach(Runnable::run);
             world.restartAll();
 
@@ -167,7 +161,7 @@ class OperationTest {
     void aDrainDoesNotFailOverLongAfterItsTimeout() {
         mirroring(1, world -> {
             begin(world, PrivateApi.STOP_MIRROR_TOPICS, request("a", "all", "drain"));
-            world.kill(coordinator(world), true);
+            world.kill(world.coordinator(), true);
             world.run(160_000);
             world.restartAll();
             assertThat(errorOf(awaitEnd(world, "a").result())).isEqualTo(Errors.REQUEST_TIMED_OUT.code());
@@ -229,7 +223,7 @@ class OperationTest {
                 world.run(4_000);
             }
             assertThat(drain).isNotDone();
-            world.world.isolate(coordinator(world).machine());
+            world.world.isolate(world.coordinator().machine());
             world.await("the CLI's exit", 200_000, drain::isDone);
             assertThat(drain.join().exitCode()).isEqualTo(1);
         });
@@ -239,7 +233,7 @@ class OperationTest {
     void anEmptyTopicThatHasNoStateYetNeedsNoForceAndGetsItsGap() {
         mirroring(1, world -> {
             world.source.produce(world.source.create("new", 1).partitions.get(0));
-            Drive states = coordinator(world).data().under("__mirror_state");
+            Drive states = world.coordinator().data().under("__mirror_state");
             states.hang(call -> true);
             ok(world.operator.start("new"));
             world.source.stopAll();
@@ -257,10 +251,10 @@ class OperationTest {
     void aStartThatStallsReportsTheTopicsThatItHasFinished() {
         mirroring(1, world -> {
             world.source.create("new", 1);
-            coordinator(world).data().under("new-0").hang(call -> true);
+            world.coordinator().data().under("new-0").hang(call -> true);
             world.operator.command(PrivateApi.START_MIRROR_TOPICS, request("a", "t0,new"));
             world.run(MirrorOperation.IDLE_MS_MAX + 5_000);
-            coordinator(world).data().repair();
+            world.coordinator().data().repair();
 
             MirrorResponse result = awaitEnd(world, "a").result();
 
