@@ -9,9 +9,9 @@ import io.kagami.sim.source.Target;
 import io.kagami.sim.source.Transactions;
 import io.kagami.sim.world.Node;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,9 +25,12 @@ class LostLeaderTest {
         PAUSE
     }
 
+    /** The delays count from the start of the command. */
     static Stream<Arguments> faults() {
+        long stepMs = Boolean.getBoolean("test.full") ? 1 : 12;
         return Stream.of(Fault.values())
-                .flatMap(fault -> LongStream.of(0, 6, 12, 18).mapToObj(ms -> Arguments.of(fault, ms)));
+                .flatMap(fault -> LongStream.iterate(0, delayMs -> delayMs <= 24, delayMs -> delayMs + stepMs)
+                        .mapToObj(delayMs -> Arguments.of(fault, delayMs)));
     }
 
     private static void simulate(Consumer<MirrorWorld> scenario) {
@@ -43,15 +46,16 @@ class LostLeaderTest {
         });
     }
 
-    private static void assertSucceeds(MirrorWorld world, Fault fault, long delayMs, Supplier<MirrorResponse> command) {
+    private static void assertSucceeds(MirrorWorld world, Fault fault, long delayMs, Callable<MirrorResponse> command) {
         Node coordinator = world.coordinator();
         Node lost = Stream.of(0, 1, 2)
                 .map(partition -> world.leader("t0", partition))
                 .filter(leader -> leader.id() != coordinator.id())
                 .findFirst()
                 .orElseThrow();
+
         world.operator.via(coordinator, () -> {
-            CompletableFuture<MirrorResponse> response = world.operator.async(command::get);
+            CompletableFuture<MirrorResponse> response = world.operator.async(command);
             world.run(delayMs);
             if (fault == Fault.KILL) {
                 world.kill(lost, false);
@@ -90,6 +94,16 @@ class LostLeaderTest {
             assertSucceeds(world, fault, delayMs, () -> world.operator.stop("t0", Permit.CONSISTENT));
 
             assertThat(Stops.receipt(world, "t0").cut()).isNotNull();
+        });
+    }
+
+    @ParameterizedTest
+    @MethodSource("faults")
+    void aForward(Fault fault, long delayMs) {
+        simulate(world -> {
+            assertSucceeds(world, fault, delayMs, () -> world.operator.forward("t0"));
+
+            assertThat(world.topic("t0").role().isForwarded()).isTrue();
         });
     }
 }

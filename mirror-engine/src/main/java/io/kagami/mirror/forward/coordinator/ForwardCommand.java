@@ -13,6 +13,7 @@ import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.operation.TopicResults;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.TargetClient;
@@ -150,20 +151,22 @@ public record ForwardCommand(
         });
     }
 
-    /** A partition that has just started has no lag until its first fetch response, which says nothing about the source. */
+    /** A partition that has just started, or whose leader is changing, has no lag until a fetch response. That says nothing about the source. */
     private CompletableFuture<StatusSnapshot> measuredStatuses(List<String> topics) {
         long deadlineMs = mirror.executor().elapsedMs() + ForwardStatus.LAG_MS_MAX;
         return leaders.statuses(topics).thenCompose(first -> mirror.flow()
                 .iterate(
                         first,
                         statuses -> mirror.executor().elapsedMs() >= deadlineMs
-                                || statuses.all().noneMatch(ForwardCommand::awaitsFirstFetch),
+                                || statuses.all().noneMatch(this::awaitsFirstFetch),
                         statuses -> mirror.flow().delay(Flow.RETRY_MS).thenCompose(due -> leaders.statuses(topics))));
     }
 
-    private static boolean awaitsFirstFetch(PartitionStatus part) {
-        return !part.isUnknown()
-                && part.reportedPhase() == Phase.MIRRORING
+    private boolean awaitsFirstFetch(PartitionStatus part) {
+        if (part.isUnknown()) {
+            return mirror.leadership().leader(part.id()) != Leadership.NONE;
+        }
+        return part.reportedPhase() == Phase.MIRRORING
                 && part.fetch().lag() < 0
                 && part.fetch().caughtUpAtMs() < 0;
     }
