@@ -404,6 +404,9 @@ class UndoGuideIT {
         /** Returns the records of the new topic. */
         List<VisibleRecord> recreate() {
             delete();
+            // The broker applies the deletion later, and until then the old topic would pass for the new one.
+            Eventually.succeeds(
+                    SOON, () -> assertThat(Fill.get(admin.listTopics().names())).doesNotContain(name));
             Fill.create(kafka.bootstrap(), name, PARTITIONS, Map.of("retention.ms", "3600000"));
             List<VisibleRecord> newer = write(kafka.bootstrap(), "since", 20, 20);
             commit(7);
