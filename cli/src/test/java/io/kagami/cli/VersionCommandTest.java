@@ -26,7 +26,7 @@ class VersionCommandTest {
     @Test
     void printsTheReleaseTheCommitAndTheFormatVersion() {
         assertThat(shell.run("version")).isZero();
-        assertThat(shell.out()).matches("kagami \\d\\S+\ncommit ([0-9a-f]{8}|unknown)\nformat version 10\n");
+        assertThat(shell.out()).matches("kagami \\d\\S+\ncommit ([0-9a-f]{8}|unknown)\nformat version 11\n");
 
         assertThat(shell.run("version", "--json")).isZero();
         assertThat(JsonText.read(shell.out()))
@@ -36,7 +36,7 @@ class VersionCommandTest {
                         "commit",
                         BuildInfo.CURRENT.commit(),
                         "formatVersion",
-                        10L));
+                        11L));
         assertThat(shell.cluster.asked).isEmpty();
     }
 

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  * @param formatVersion the highest version of the stored formats that the build reads and writes
  */
 public record BuildInfo(String version, String commit, int formatVersion) {
-    private static final int FORMAT_VERSION = 10;
+    private static final int FORMAT_VERSION = 11;
     private static final int COMMIT_DIGITS = 8;
 
     public static final BuildInfo CURRENT = load();

@@ -75,7 +75,9 @@ public enum Feature {
     /** All nodes flush every lag checkpoint, which ends {@link #PROVISIONAL_LAG}. */
     FLUSHED_LAG(8),
     /** A mirror's topics can have a prefix on the destination. */
-    TOPIC_PREFIX(8);
+    TOPIC_PREFIX(8),
+    /** All that format version 11 adds to the stored forms and to the calls between nodes. */
+    FORMAT_11(9);
 
     private final int metadataVersion;
 
@@ -83,7 +85,7 @@ public enum Feature {
         this.metadataVersion = metadataVersion;
     }
 
-    /** The first one that has the feature. Metadata versions 5 to 8 belong to format versions 7 to 10. */
+    /** The first one that has the feature. Metadata versions 5 to 9 belong to format versions 7 to 11. */
     public int metadataVersion() {
         return metadataVersion;
     }

@@ -25,7 +25,7 @@ public record Registration(
         boolean uncleanElection,
         int version) {
     /** The metadata version of this release. */
-    public static final int VERSION = 8;
+    public static final int VERSION = 9;
 
     /** The first version with registrations and assignments. Its mirrors need a cluster of one node. */
     static final int VERSION_2 = 2;
@@ -41,6 +41,8 @@ public record Registration(
     static final int VERSION_6 = 6;
     /** That of format version 9. */
     static final int VERSION_7 = 7;
+    /** That of format version 10. */
+    static final int VERSION_8 = 8;
 
     public record Endpoint(String host, int port) {}
 
@@ -58,6 +60,7 @@ public record Registration(
     public int formatVersion() {
         return switch (version) {
             case VERSION -> BuildInfo.CURRENT.formatVersion();
+            case VERSION_8 -> 10;
             case VERSION_7 -> 9;
             case VERSION_6 -> 8;
             case VERSION_5 -> 7;

@@ -40,7 +40,7 @@ class NodeVersionsTest extends PartitionScenarios {
             assertThat(column(1, "state")).containsExactly("REPORTED", "UNREACHABLE", "REPORTED");
             controller.kill();
             assertThat(column(1, "state")).containsExactly("REPORTED", "UNREACHABLE", "UNREACHABLE");
-            assertThat(column(1, "formatVersion")).containsOnly(10L);
+            assertThat(column(1, "formatVersion")).containsOnly(11L);
         });
     }
 }
