@@ -54,6 +54,8 @@ final class Scenario {
         STORED_CUT,
         /** The same, but the cut would discard too much. */
         COSTLY_CUT,
+        /** The source is dead and has denied an internal topic, so the default failover has no cut. */
+        WITHOUT_CUT,
         /** The source denies an internal topic, so a consistent failover is refused. */
         NO_CUT;
 
@@ -110,7 +112,7 @@ final class Scenario {
 
     Scenario(Kind kind, List<String> topics) {
         this.kind = kind;
-        this.dead = kind == Kind.DEAD_SOURCE || kind.hasCut();
+        this.dead = kind == Kind.DEAD_SOURCE || kind == Kind.WITHOUT_CUT || kind.hasCut();
         topics.forEach(topic -> partitions.put(topic, PARTITIONS.getOrDefault(topic, 1)));
         source = dead
                 ? StatusCode.SOURCE_UNREACHABLE
@@ -144,6 +146,8 @@ final class Scenario {
         }
         if (kind.hasCut()) {
             notices.add(kind.isConsistent() ? StatusCode.CUT_COUNTED.of() : StatusCode.CUT_AVAILABLE.of(cut().age()));
+        } else if (kind == Kind.WITHOUT_CUT) {
+            notices.addAll(resultNotices());
         }
         cluster.dryRun = CompletableFuture.completedFuture(new MirrorResponse(
                 OK,
@@ -158,7 +162,9 @@ final class Scenario {
                         OK,
                         null,
                         names().map(topic -> result(topic, drain)).toList(),
-                        List.of(),
+                        kind == Kind.WITHOUT_CUT
+                                ? List.of(resultNotices().get(0).text())
+                                : List.of(),
                         null,
                         withChoice(resultNotices())));
         List<String> receipts = names().filter(topic -> !isInUse(topic))
@@ -183,6 +189,7 @@ final class Scenario {
                         StatusCode.CUT_REACHED.of("67 s").with("ageMs", RECEIPT_CUT_AGE_MS),
                         StatusCode.CUT_COUNTED.of());
             case MISSED_CUT -> List.of(StatusCode.CUT_MISSED.of());
+            case WITHOUT_CUT -> List.of(cut().explain(StatusCode.CUT_NOT_USED.of()));
             default -> List.of();
         };
     }
@@ -197,7 +204,7 @@ final class Scenario {
     }
 
     private CutStatus cut() {
-        if (kind == Kind.NO_CUT) {
+        if (kind == Kind.NO_CUT || kind == Kind.WITHOUT_CUT) {
             return new CutStatus(-1, false, List.of(UNPROVEN));
         }
         return kind.hasCut() ? new CutStatus(CUT_AGE_MS, true, List.of()) : null;
@@ -417,11 +424,16 @@ final class Scenario {
                     case CONSISTENT_CUT, STORED_CUT ->
                         "\"cut\":{\"ageMs\":" + RECEIPT_CUT_AGE_MS + ",\"counted\":true},";
                     case MISSED_CUT -> "\"cutMissed\":true,";
+                    case WITHOUT_CUT -> "\"differenceCodes\":[{\"code\":\"CUT_NOT_USED\",\"consequence\":\"TEARS\"}],";
                     default -> "";
                 };
-        Notice difference = StatusCode.CUT_MISSED
-                .of()
-                .with("reason", StatusCode.CUT_LOG_TRUNCATED.of("orders-1").cause());
+        Notice difference = kind == Kind.WITHOUT_CUT
+                ? StatusCode.CUT_NOT_USED.of()
+                : StatusCode.CUT_MISSED
+                        .of()
+                        .with(
+                                "reason",
+                                StatusCode.CUT_LOG_TRUNCATED.of("orders-1").cause());
         return """
                 {%s"mirror":"prod","topic":"%s","stoppedAtMs":%d,"drained":%b,"offsetsAgeMs":%d,"differences":[%s],"partitions":[%s]}"""
                 .formatted(
@@ -430,7 +442,7 @@ final class Scenario {
                         STOPPED_AT_MS,
                         drain,
                         dead ? 83_000 : offsetsAgeMs(),
-                        kind == Kind.MISSED_CUT ? '"' + difference.text() + '"' : "",
+                        kind == Kind.MISSED_CUT || kind == Kind.WITHOUT_CUT ? '"' + difference.text() + '"' : "",
                         rows);
     }
 }

@@ -76,6 +76,9 @@ class ScreensTest {
                                 "result-stored-cut",
                                 "preview-costly-cut",
                                 "preview-unused-cut",
+                                "preview-without-cut",
+                                "result-without-cut",
+                                "receipt-without-cut",
                                 "result-missed-cut",
                                 "receipt-missed-cut",
                                 "describe-no-cut",
@@ -142,7 +145,7 @@ class ScreensTest {
         scenario.respond(shell.cluster, drain);
         scenario.stop(shell.cluster, topic -> parts[0].equals("receipt"));
         String stop = (drain ? "drain" : "failover") + " prod --topics all"
-                + (kind.isConsistent() && !kind.isStored() ? " --consistent" : "");
+                + (kind == Kind.NO_CUT ? " --consistent" : kind == Kind.UNUSED_CUT ? " --covered-offsets" : "");
         StringBuilder prompt = new StringBuilder();
         shell.keyboard = question -> {
             prompt.append(question.strip()).append('\n');

@@ -214,6 +214,10 @@ public sealed class MirrorContext permits LeaderContext {
         return settings.config();
     }
 
+    public boolean keepsCut() {
+        return config().cutPolicy().keepsCut(settings.isTransactional());
+    }
+
     public EngineOptions options() {
         return settings.options();
     }

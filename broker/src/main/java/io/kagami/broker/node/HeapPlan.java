@@ -99,6 +99,11 @@ public final class HeapPlan {
                 REQUEST_BYTES_MIN, Math.min(BYTES_MAX, Runtime.getRuntime().maxMemory()) / 8);
     }
 
+    /** The most heap that the consistent cut of one mirror may take. It is usually tiny, so no share is set aside for it. */
+    public static long cutBytes() {
+        return Runtime.getRuntime().maxMemory() / 8;
+    }
+
     /** The most direct memory that uploads to a bucket take. It follows the heap, as a container's limit on direct memory does. */
     public static long uploadBytesMax() {
         return Runtime.getRuntime().maxMemory() / 8;

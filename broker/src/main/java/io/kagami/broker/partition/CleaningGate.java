@@ -4,7 +4,6 @@ import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.log.LogOptions;
 import io.kagami.mirror.MirrorSpec;
-import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.cut.core.CutHold;
 import java.util.List;
@@ -85,9 +84,7 @@ public final class CleaningGate {
                 .map(topic -> image.mirrors().get(topic.mirror()))
                 .orElse(null);
         // A coordinator of an earlier release keeps no cut, and would never send the holds.
-        if (mirror == null
-                || !MirrorConfig.keepsCut(mirror.configs())
-                || !image.brokers().supports(Feature.FAILOVER_OPTIONS)) {
+        if (mirror == null || !mirror.keepsCut() || !image.brokers().supports(Feature.FAILOVER_OPTIONS)) {
             return CutHold.NONE;
         }
         Map<Uuid, List<CutHold>> byTopic = holds.get(mirror.name());

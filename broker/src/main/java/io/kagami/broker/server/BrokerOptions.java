@@ -112,7 +112,8 @@ public final class BrokerOptions {
                                 .map(InetSocketAddress::getPort)
                                 .toList()),
                 !live.isSet("mirror.num.replica.fetchers"),
-                live.number(BrokerKey.MIRROR_BUFFER_BYTES));
+                live.number(BrokerKey.MIRROR_BUFFER_BYTES),
+                HeapPlan.cutBytes());
     }
 
     GroupOptions groupOptions() {

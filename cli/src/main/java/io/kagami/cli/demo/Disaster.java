@@ -67,11 +67,10 @@ final class Disaster {
 
     private void mirror(Bank bank, MirrorLogin security) {
         steps.begin("Mirroring the running bank");
-        new MirrorRun(destination, mirror, screen, steps)
-                .start(kafka.bootstrap(), security, Map.of("failover.consistent", "true"));
+        new MirrorRun(destination, mirror, screen, steps).start(kafka.bootstrap(), security, Map.of());
         await(bank, "a consistent cut", this::hasCut);
         await(bank, "the bank's records", () -> count(Books.CREDITS) >= BOOKED_MIN);
-        steps.done("Mirrored the running bank with failover.consistent=true");
+        steps.done("Mirrored the running bank");
     }
 
     private boolean hasCut() {
@@ -96,9 +95,8 @@ final class Disaster {
         steps.print("    Kagami has " + Numbers.count(torn.debits().size()) + " debits, but "
                 + Numbers.count(torn.credits().size()) + " credits: "
                 + amount(Books.cents(torn.debits()) - Books.cents(torn.credits())) + " is in no account.");
-        steps.begin("Failing over with --consistent");
-        MirrorResponse stopped =
-                command(PrivateApi.STOP_MIRROR_TOPICS, "all", List.of("consistent"), "Cannot fail over");
+        steps.begin("Failing over");
+        MirrorResponse stopped = command(PrivateApi.STOP_MIRROR_TOPICS, "all", List.of(), "Cannot fail over");
         if (stopped.notices().stream().noneMatch(notice -> notice.is(StatusCode.CUT_REACHED))) {
             throw new DemoFailed("The failover did not reach the cut: " + String.join("; ", stopped.warnings()));
         }

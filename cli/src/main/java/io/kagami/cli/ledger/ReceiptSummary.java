@@ -40,6 +40,10 @@ public final class ReceiptSummary {
     private static final long DRAINS = Long.MIN_VALUE;
 
     private record Note(String kind, String topic, String text, Consequence consequence) {
+        boolean saysWithoutCut() {
+            return kind.equals(StatusCode.CUT_NOT_USED.name());
+        }
+
         String sentence() {
             return kind.equals(REMARK) ? text : "differs from the source: " + text;
         }
@@ -156,15 +160,22 @@ public final class ReceiptSummary {
     }
 
     Answer answer(Screen screen) {
-        Answer answer = new Answer(screen)
-                .verdict(Numbers.of(losses.size(), "topic") + " failed over " + (isDrained() ? "in a drain " : "")
-                        + (cuts.size() == losses.size() ? "consistently " : "") + when() + ".");
+        Answer answer = new Answer(screen);
+        if (countWithoutCut() > 0) {
+            answer.verdict(CutFacts.NOT_USED);
+        }
+        answer.verdict(Numbers.of(losses.size(), "topic") + " failed over " + (isDrained() ? "in a drain " : "")
+                + (cuts.size() == losses.size() ? "consistently " : "") + when() + ".");
         if (cutMissed) {
             answer.verdict(CutFacts.MISSED);
         }
         LossFacts.addLoss(answer, losses);
         addDetails(answer);
         return answer;
+    }
+
+    private long countWithoutCut() {
+        return notes.stream().filter(Note::saysWithoutCut).count();
     }
 
     /** Adds all but the loss of the stopped topics. */
@@ -188,7 +199,10 @@ public final class ReceiptSummary {
         GapFacts.addResult(answer, gaps);
         Findings findings = answer.findings();
         warnings.forEach(findings::addWarning);
+        // The verdict says it for all topics.
+        boolean allWithoutCut = countWithoutCut() == losses.size();
         notes.stream()
+                .filter(note -> !(allWithoutCut && note.saysWithoutCut()))
                 .filter(note -> !note.kind().equals(StatusCode.REGISTRY_NOT_READY.name()))
                 .filter(note -> !findings.hasWarning(note.kind(), note.text()))
                 .sorted(Comparator.comparing(Note::consequence))

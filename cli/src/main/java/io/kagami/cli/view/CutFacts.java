@@ -17,6 +17,9 @@ public final class CutFacts {
     /** The verdict on a failover that has made its topics writable without reaching the cut. */
     public static final String MISSED = "The failover did NOT reach the cut: transactions can be torn or repeated.";
 
+    /** The first verdict on a failover for which the mirror's cut was missing or unusable. */
+    public static final String NOT_USED = "Without a consistent cut, transactions can be TORN or REPEATED.";
+
     private static final String LABEL = "Consistent cut";
 
     private CutFacts() {}
@@ -28,7 +31,7 @@ public final class CutFacts {
             answer.findings().setMaySkip();
         }
         if (cut != null) {
-            String command = StoredFailover.isConsistent(stored) ? "the failover" : "failover --consistent";
+            String command = StoredFailover.usesCut(stored) ? "the failover" : "failover --consistent";
             answer.fact(LABEL, cut.isProven() ? cut.age() + " old; " + command + " goes back to it" : "none");
         }
     }

@@ -73,9 +73,9 @@ public final class LossFacts {
         }
     }
 
-    /** As {@link #records}, before a failover. Only its dry run counts what a stored consistent failover truncates. */
+    /** As {@link #records}, before a failover. Only its dry run counts what a failover to the cut truncates. */
     public static String atRisk(FailoverLoss loss, CutStatus cut, StoredFailover stored) {
-        boolean truncates = StoredFailover.isConsistent(stored) && cut != null && cut.isProven();
+        boolean truncates = StoredFailover.usesCut(stored) && cut != null && cut.isProven();
         return records(loss) + (truncates ? "; the count excludes what the cut truncates" : "");
     }
 }

@@ -16,6 +16,7 @@ import io.kagami.protocol.client.AdvertisedHosts;
  * @param sourceHosts {@code mirror.source.allowed.hosts}: the hosts that a source may advertise
  * @param extraConnections whether a catch-up may open more connections, because {@code mirror.num.replica.fetchers} is not set
  * @param bufferBytes {@code mirror.buffer.bytes}
+ * @param cutBytes the heap that the offsets and the waiting transactions of one cut may take
  */
 public record EngineOptions(
         long refreshIntervalMs,
@@ -26,7 +27,10 @@ public record EngineOptions(
         long bytesPerSecond,
         AdvertisedHosts sourceHosts,
         boolean extraConnections,
-        long bufferBytes) {
+        long bufferBytes,
+        long cutBytes) {
+    private static final int CUT_ENTRY_BYTES = 330;
+
     public static final EngineOptions DEFAULT = new EngineOptions(
             60_000,
             1,
@@ -36,7 +40,8 @@ public record EngineOptions(
             ByteRate.UNLIMITED,
             AdvertisedHosts.ANY,
             true,
-            0);
+            0,
+            128L * 1024 * 1024);
 
     public EngineOptions {
         require(bytesPerSecond >= 1, "mirror.replication.throttled.rate must be positive");
@@ -51,6 +56,11 @@ public record EngineOptions(
     /** The limit on the bytes in flight. A buffer can overflow by that much, so it keeps them to a quarter of its size. */
     public long fetchedBytesMax() {
         return bufferBytes == 0 ? inFlightBytesMax : Math.min(inFlightBytesMax, Math.max(1 << 16, bufferBytes / 4));
+    }
+
+    /** The number of offsets and waiting transactions that one cut may have. */
+    public long cutEntriesMax() {
+        return cutBytes / CUT_ENTRY_BYTES;
     }
 
     /** A pause between two steps. The applications of a move wait for each step, and its buffer has no other work or nodes to spare. */
@@ -69,7 +79,8 @@ public record EngineOptions(
                 live.bytesPerSecond,
                 sourceHosts,
                 live.extraConnections,
-                bufferBytes);
+                bufferBytes,
+                cutBytes);
     }
 
     private static void require(boolean condition, String text) {

@@ -33,7 +33,6 @@ import org.apache.kafka.common.protocol.Errors;
  * @param syncs of groups and configs
  * @param salvage keep the bytes of records that are cut
  * @param failover {@code failover.mode} and {@code failover.offset.gap}
- * @param keepsCut {@code failover.consistent} is true, or {@code failover.mode} is {@code consistent}
  * @param cutStallMs {@code failover.consistent.stall.ms}
  * @param propertiesExclude topic overrides that are never taken from the source
  * @param loginsExclude includes the users that need no login
@@ -64,7 +63,7 @@ public record MirrorConfig(
         Syncs syncs,
         boolean salvage,
         FailoverChoice failover,
-        boolean keepsCut,
+        CutPolicy cutPolicy,
         int cutStallMs,
         TopicSelector propertiesExclude,
         TopicSelector loginsExclude,
@@ -167,12 +166,13 @@ public record MirrorConfig(
                 .trim());
     }
 
-    /** As {@link #keepsCut()}, without parsing the other keys. */
     public static boolean keepsCut(Map<String, String> configs) {
-        String value = configs.get(MirrorKey.FAILOVER_CONSISTENT.key());
-        String mode = configs.get(MirrorKey.FAILOVER_MODE.key());
-        return (value != null && Boolean.parseBoolean(value.trim()))
-                || (mode != null && FailoverChoice.Mode.parse(mode).orElse(null) == FailoverChoice.Mode.CONSISTENT);
+        return CutPolicy.of(configs) == CutPolicy.ALWAYS;
+    }
+
+    /** Whether the configs ask for a cut, also without transactions. */
+    public boolean keepsCut() {
+        return cutPolicy == CutPolicy.ALWAYS;
     }
 
     public static Refused invalid(List<String> problems) {

@@ -77,8 +77,7 @@ public final class MirrorConfigReader {
                 syncs(),
                 !either(MirrorKey.SALVAGE, "true", "false"),
                 failover,
-                either(MirrorKey.FAILOVER_CONSISTENT, "false", "true")
-                        || failover.mode() == FailoverChoice.Mode.CONSISTENT,
+                cutPolicy(),
                 number(MirrorKey.CUT_STALL, 10_000, Integer.MAX_VALUE),
                 propertiesExclude(),
                 loginsExclude(),
@@ -99,7 +98,7 @@ public final class MirrorConfigReader {
         if (text(MirrorKey.QUOTAS_SYNC).equalsIgnoreCase("true")) {
             conflict(MirrorKey.QUOTAS_SYNC, "because sources can disagree; remove it, and set quotas on this cluster");
         }
-        if (MirrorConfig.keepsCut(configs)) {
+        if (CutPolicy.of(configs) == CutPolicy.ALWAYS) {
             conflict(
                     text(MirrorKey.FAILOVER_CONSISTENT).equalsIgnoreCase("true")
                             ? MirrorKey.FAILOVER_CONSISTENT
@@ -155,14 +154,21 @@ public final class MirrorConfigReader {
         }
     }
 
+    private CutPolicy cutPolicy() {
+        if (has(MirrorKey.FAILOVER_CONSISTENT)) {
+            either(MirrorKey.FAILOVER_CONSISTENT, "false", "true");
+        }
+        return CutPolicy.of(configs);
+    }
+
     /** Null if it is not set. */
     private FailoverChoice.Mode failoverMode() {
         MirrorKey key = MirrorKey.FAILOVER_MODE;
         Optional<FailoverChoice.Mode> mode = FailoverChoice.Mode.parse(text(key));
-        if (mode.isEmpty()) {
+        if (mode.isEmpty() && has(key)) {
             problem(key, "must be covered, latest or consistent, not \"" + text(key) + "\"");
         }
-        return configs.containsKey(key.key()) ? mode.orElse(null) : null;
+        return mode.orElse(null);
     }
 
     /** Null for no gap. */

@@ -152,10 +152,11 @@ public enum MirrorKey {
             "Whether to save truncated records, and those that the source deletes unread, to files in the salvage directory."),
     FAILOVER_MODE(
             "failover.mode",
-            "covered",
+            "",
             ConfigDef.Type.STRING,
             "The failover that runs unless a flag chooses another: covered sets groups back to offsets whose output is mirrored; "
-                    + "latest leaves them at their latest synced offsets; consistent keeps a cut, and goes back to it."),
+                    + "latest leaves them at their latest synced offsets; consistent goes back to a cut, and refuses without one. "
+                    + "If it is not set, a mirror with transactions keeps a cut, and the failover is consistent where possible, and otherwise covered."),
     FAILOVER_GAP(
             "failover.offset.gap",
             "none",
@@ -163,9 +164,9 @@ public enum MirrorKey {
             "The offsets that a failover skips unless it has --offset-gap: none, auto or a number. It protects consumers that store their own offsets."),
     FAILOVER_CONSISTENT(
             "failover.consistent",
-            "false",
+            "",
             ConfigDef.Type.BOOLEAN,
-            "Whether to keep a cut for kagami mirrors failover --consistent, as failover.mode=consistent always does. A cut needs READ on the source's __consumer_offsets and __transaction_state."),
+            "Whether to keep a cut. If it is not set, that follows from failover.mode. A cut needs READ on the source's __consumer_offsets and __transaction_state."),
     CUT_STALL(
             "failover.consistent.stall.ms",
             "3600000",

@@ -8,6 +8,7 @@ public final class Settings {
     private volatile MirrorConfig config;
     private volatile EngineOptions options;
     private volatile Instant frozenAt;
+    private volatile boolean transactional;
 
     public Settings(MirrorConfig config, EngineOptions options) {
         this.config = config;
@@ -30,6 +31,15 @@ public final class Settings {
     /** @param point null after the take-over */
     public void setFrozenAt(Instant point) {
         frozenAt = point;
+    }
+
+    /** See {@link io.kagami.mirror.MirrorSpec#transactional}. */
+    public boolean isTransactional() {
+        return transactional;
+    }
+
+    public void setTransactional(boolean now) {
+        transactional = now;
     }
 
     public void change(MirrorConfig now) {

@@ -32,7 +32,7 @@ public final class CutWatch {
         }
         CutStatus status = cuts.status();
         mirror.meters().cut(status == null ? -1 : status.ageMs(), status != null && !status.isProven());
-        scheduled = mirror.config().keepsCut();
+        scheduled = mirror.keepsCut();
         if (scheduled) {
             int topics = mirror.cluster().topicsOf(mirror.name()).size();
             mirror.executor().after(Math.max(PERIOD_MIN_MS, topics), this::publish);

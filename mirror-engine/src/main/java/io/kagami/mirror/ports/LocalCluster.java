@@ -165,6 +165,9 @@ public interface LocalCluster {
     /** Pins the source cluster id, once. */
     CompletionStage<Void> pinSource(String mirror, String sourceClusterId);
 
+    /** Records that the mirror has copied a transaction. Requires format version 11. */
+    CompletionStage<Void> markTransactional(String mirror);
+
     LocalConfigs configs();
 
     LocalOperations operations();

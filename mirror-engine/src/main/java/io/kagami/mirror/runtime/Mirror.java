@@ -200,6 +200,14 @@ final class Mirror implements MirrorPeers {
         configured();
     }
 
+    /** See {@link io.kagami.mirror.MirrorSpec#transactional}. */
+    void onTransactional(boolean transactional) {
+        if (!closed) {
+            mirror.settings().setTransactional(transactional);
+            configured();
+        }
+    }
+
     /** Applies new broker-wide settings, which include the take-over of a frozen cluster. */
     void configure(EngineOptions options, Function<MirrorConfig, ClusterClient> client) {
         if (!closed) {
@@ -254,8 +262,7 @@ final class Mirror implements MirrorPeers {
 
     /** See {@link CoordinatorCalls#beforeRepair}. Thread-safe. */
     CompletionStage<Void> beforeRepair(MirrorPartition id) {
-        return calls.serve(
-                () -> mirror.config().keepsCut() ? events.beforeRepair(id) : CompletableFuture.completedFuture(null));
+        return calls.serve(() -> mirror.keepsCut() ? events.beforeRepair(id) : CompletableFuture.completedFuture(null));
     }
 
     /** Whether compaction may have removed records of a mirror topic on either cluster. Thread-safe. */

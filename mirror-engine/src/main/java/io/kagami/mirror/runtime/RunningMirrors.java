@@ -184,6 +184,9 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
         Entry now = new Entry(spec, running.loop(), running.mirror(), running.pending());
         mirrors.put(spec.name(), now);
         now.loop().post(() -> now.mirror().source().onPinned(spec.sourceClusterId()));
+        if (running.spec().transactional() != spec.transactional()) {
+            now.loop().post(() -> now.mirror().onTransactional(spec.transactional()));
+        }
         if (config != null) {
             LOG.atInfo().addKeyValue("mirror", spec.name()).log("The configuration of the mirror was changed");
             now.loop().post(() -> now.mirror().configure(config, () -> client(spec.name(), config)));
@@ -249,6 +252,7 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
         MirrorConfig config = parse(spec);
         MirrorLoop loop = loop(spec.name());
         LeaderContext context = context(spec.name(), config, loop, registry);
+        context.settings().setTransactional(spec.transactional());
         Mirror mirror = new Mirror(context, budget, client(spec.name(), config), spec.sourceClusterId(), peers);
         mirrors.put(spec.name(), new Entry(spec, loop, mirror, new AtomicBoolean()));
         loop.post(mirror::begin);

@@ -21,21 +21,20 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** One read of the source's committed offsets that succeeds only if it is complete. It completes with the denied groups. Used on the mirror's loop only. */
 public final class SourceOffsets implements SourceGroups.Reader {
-    /** About 50 MB in the receiver. */
-    public static final long ENTRIES_MAX = 150_000;
-
     public interface Receiver {
         /** @param pending the partitions whose offsets an unfinished commit withholds */
         void accept(String group, Map<PartitionName, GroupPosition> committed, Set<PartitionName> pending);
     }
 
     private final Receiver receiver;
+    private final long entriesMax;
 
     private final Set<String> denied = new TreeSet<>();
     private String problem;
     private long entries;
 
-    private SourceOffsets(Receiver receiver) {
+    private SourceOffsets(MirrorContext mirror, Receiver receiver) {
+        this.entriesMax = mirror.options().cutEntriesMax();
         this.receiver = receiver;
     }
 
@@ -46,7 +45,7 @@ public final class SourceOffsets implements SourceGroups.Reader {
             Set<String> named,
             Set<PartitionName> partitions,
             Receiver receiver) {
-        SourceOffsets reader = new SourceOffsets(receiver);
+        SourceOffsets reader = new SourceOffsets(mirror, receiver);
         return reader.of(mirror, source, named, partitions).read().thenApply(listing -> reader.result());
     }
 
@@ -56,7 +55,7 @@ public final class SourceOffsets implements SourceGroups.Reader {
             Set<String> groups,
             Set<PartitionName> partitions,
             Receiver receiver) {
-        SourceOffsets reader = new SourceOffsets(receiver);
+        SourceOffsets reader = new SourceOffsets(mirror, receiver);
         return reader.of(mirror, source, groups, partitions).readKnown().thenApply(listing -> reader.result());
     }
 
@@ -76,7 +75,7 @@ public final class SourceOffsets implements SourceGroups.Reader {
                     .forEach(error -> onProblem(
                             "an offset of group " + Printable.of(group) + " cannot be read: " + error.name()));
             entries += offsets.committed().size();
-            if (entries <= ENTRIES_MAX) {
+            if (entries <= entriesMax) {
                 receiver.accept(group, offsets.committed(), offsets.errors().keySet());
             }
         });
@@ -87,7 +86,7 @@ public final class SourceOffsets implements SourceGroups.Reader {
     @Override
     public boolean admits(String group) {
         entries += 1 + group.length() / 256;
-        return entries <= ENTRIES_MAX;
+        return entries <= entriesMax;
     }
 
     @Override
@@ -101,7 +100,7 @@ public final class SourceOffsets implements SourceGroups.Reader {
     }
 
     private Set<String> result() {
-        if (entries > ENTRIES_MAX) {
+        if (entries > entriesMax) {
             throw new Halt(StatusCode.CUT_TOO_LARGE.of());
         } else if (problem != null) {
             throw new Refused(Errors.COORDINATOR_NOT_AVAILABLE.code(), problem);

@@ -68,7 +68,7 @@ public record MirrorHealth(
 
     /** Widens the loss of an ordinary failover to that of the stored one, which may go back to the cut. */
     public FailoverLoss atRisk(FailoverLoss loss) {
-        if (!StoredFailover.isConsistent(failover) || cut == null || !cut.isProven()) {
+        if (!StoredFailover.usesCut(failover) || cut == null || !cut.isProven()) {
             return loss;
         }
         return loss.atCut(cut.ageMs(), -1);

@@ -87,7 +87,7 @@ public enum Remedy {
     KEEP_CUT(
             "Set the mirror config failover.mode=consistent, and allow the mirror's principal READ on __consumer_offsets and __transaction_state"),
     CHOOSE_FAILOVER("Fail over with --consistent to discard them, or with --covered-offsets to keep them"),
-    STORE_MODE("Set the mirror config failover.mode=consistent"),
+    STORE_MODE("To do without a cut, set the mirror config failover.mode=covered"),
     STORE_OFFSET_GAP("If they do, set the mirror config failover.offset.gap=auto"),
     GIVE_OFFSET_GAP(
             "Give --offset-gap a number that exceeds what a partition of the source can have received, or none"),
@@ -95,7 +95,7 @@ public enum Remedy {
             "Restart the consumers that store their own offsets from the receipt's last mirrored offsets, or earlier"),
     ALLOW_INTERNAL_TOPICS("Allow the mirror's principal READ on __consumer_offsets and __transaction_state"),
     ALLOW_OR_EXCLUDE_GROUPS("Allow it for the mirror's principal, or add them to groups.exclude"),
-    REDUCE_CUT("Remove the lag, or add groups to groups.exclude"),
+    REDUCE_CUT("Remove the lag, raise the heap, or add groups to groups.exclude"),
     FIND_HANGING(
             "If one outlasts its timeout, run kafka-transactions.sh find-hanging on the source, and abort it in every partition"),
     UPGRADE_TRANSACTIONS("Restart these producers, or use transaction version 2"),

@@ -45,14 +45,11 @@ public enum StatusCode {
             DIFFERS, "this frozen cluster keeps its copy read-only, and mirrors the topic only after a take-over"),
 
     // Consistent failover
-    CUT_DISABLED(
-            DIFFERS,
-            "the mirror keeps no consistent cut, because neither failover.mode nor failover.consistent asks for one",
-            Remedy.FAIL_OVER_WITHOUT_CUT),
+    CUT_DISABLED(DIFFERS, "the mirror keeps no consistent cut, because {reason}", Remedy.FAIL_OVER_WITHOUT_CUT),
     CUT_NEEDS_UPGRADE(DIFFERS, "a consistent cut needs the same release on every node", Remedy.FAIL_OVER_WITHOUT_CUT),
     CUT_UNPROVEN(DIFFERS, "no consistent cut is proven<: {reason}>", Remedy.FAIL_OVER_WITHOUT_CUT),
     CUT_DENIED(DIFFERS, "the source denies access to topic {name}", Remedy.ALLOW_INTERNAL_TOPICS),
-    CUT_TOPIC_HIDDEN(DIFFERS, "the source hides the topic {name}, or has not created it yet"),
+    CUT_TOPIC_HIDDEN(DIFFERS, "the source hides the topic {name}"),
     CUT_RECORD_UNKNOWN(DIFFERS, "the record at offset {offset} of {partition} cannot be decoded: {reason}"),
     CUT_GROUPS_DENIED(DIFFERS, "the source denies DESCRIBE on these groups: {groups}", Remedy.ALLOW_OR_EXCLUDE_GROUPS),
     CUT_FORWARDED(
@@ -127,7 +124,10 @@ public enum StatusCode {
     CUT_PRODUCERS_UNKNOWN(DIFFERS, "it is not known whether all topics are free of transactions: {reason}"),
     CUT_ABSENT(
             TEARS,
-            "exactly-once results are not guaranteed through a failover, because no consistent cut is proven<: {reason}>"),
+            "exactly-once results are not guaranteed through a failover, because no consistent cut is proven<: {reason}>",
+            Remedy.STORE_MODE),
+    CUT_NOT_USED(
+            TEARS, "the failover does not use a consistent cut, so transactions can be torn or repeated<: {reason}>"),
     CUT_OLD(
             DIFFERS,
             "the consistent cut is {age} old, so a failover to it would drop more than the accepted lag<: {reason}>"),

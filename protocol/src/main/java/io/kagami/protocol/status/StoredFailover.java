@@ -28,6 +28,11 @@ public record StoredFailover(@Nullable String mode, @Nullable String offsetGap) 
         return stored != null && "consistent".equals(stored.mode);
     }
 
+    /** Whether a failover without a flag goes to the mirror's cut, if it has one. The argument may be null. */
+    public static boolean usesCut(StoredFailover stored) {
+        return stored == null || stored.mode == null || isConsistent(stored);
+    }
+
     public static boolean isLatest(StoredFailover stored) {
         return stored != null && "latest".equals(stored.mode());
     }

@@ -15,7 +15,9 @@ import org.apache.kafka.common.Uuid;
 
 /** A whole {@link ClusterState} as bytes: {@code int16 version | fields}; sorted, so that equal states give equal bytes. */
 public final class ClusterSnapshot {
-    private static final short VERSION = 12;
+    private static final short VERSION = 13;
+    /** Does not say which mirrors are transactional. It is written while none is. */
+    private static final short VERSION_12 = 12;
     /** Has no {@link BucketState}. It is written while the cluster has no backup. */
     private static final short VERSION_11 = 11;
     /** Has no memory in pushes, and no retained records. It is written until all nodes have format 8. */
@@ -44,12 +46,10 @@ public final class ClusterSnapshot {
 
     public static byte[] encode(ClusterState state) {
         ByteWriter out = new ByteWriter();
-        short version = state.bucket().equals(BucketState.NONE) ? versionFor(state.brokers()) : VERSION;
+        short version = versionFor(state);
         out.int16(version).int64(state.index()).string(state.clusterId()).int64(state.nextProducerId());
         out.list(sorted(state.topics()), e -> write(out, e.getValue(), version));
-        out.list(sorted(state.mirrors()), e -> out.string(e.getValue().name())
-                .string(e.getValue().sourceClusterId())
-                .strings(e.getValue().configs()));
+        out.list(sorted(state.mirrors()), e -> write(out, e.getValue(), version));
         out.list(sorted(state.retired()), e -> out.uuid(e.getKey())
                 .string(e.getValue().name())
                 .int64(e.getValue().index())
@@ -64,13 +64,19 @@ public final class ClusterSnapshot {
             state.incidents().write(out);
             state.operations().write(out);
         }
-        if (version >= VERSION) {
+        if (version >= VERSION_12) {
             state.bucket().write(out);
         }
         return out.toBytes();
     }
 
-    private static short versionFor(Brokers brokers) {
+    private static short versionFor(ClusterState state) {
+        if (state.mirrors().values().stream().anyMatch(MirrorSpec::transactional)) {
+            return VERSION;
+        } else if (!state.bucket().equals(BucketState.NONE)) {
+            return VERSION_12;
+        }
+        Brokers brokers = state.brokers();
         if (brokers.supports(Feature.REPLICA_LOSS)) {
             return brokers.supports(Feature.FORMAT_8) ? VERSION_11 : VERSION_10;
         }
@@ -91,8 +97,8 @@ public final class ClusterSnapshot {
             String clusterId = in.string();
             long nextProducerId = in.int64();
             List<TopicImage> topics = in.list(() -> readTopic(in, version));
-            List<MirrorSpec> mirrors =
-                    in.list(() -> new MirrorSpec(in.string(), in.string(), Map.copyOf(in.strings())));
+            List<MirrorSpec> mirrors = in.list(() -> new MirrorSpec(
+                    in.string(), in.string(), Map.copyOf(in.strings()), version >= VERSION && in.int8() != 0));
             Map<Uuid, RetiredTopic> retired = new HashMap<>();
             if (version >= VERSION_2) {
                 in.list(() -> retired.put(in.uuid(), new RetiredTopic(in.string(), in.int64(), in.int32())));
@@ -125,7 +131,7 @@ public final class ClusterSnapshot {
                     retired,
                     version >= VERSION_10 ? Incidents.read(in) : Incidents.NONE,
                     version >= VERSION_10 ? OperationTable.read(in) : OperationTable.EMPTY);
-            return version >= VERSION ? state.with(BucketState.read(in)) : state;
+            return version >= VERSION_12 ? state.with(BucketState.read(in)) : state;
         } catch (BufferUnderflowException | IllegalArgumentException e) {
             throw new IllegalStateException("the metadata snapshot cannot be read: " + e, e);
         }
@@ -133,6 +139,13 @@ public final class ClusterSnapshot {
 
     private static <K extends Comparable<K>, V> List<Entry<K, V>> sorted(Map<K, V> map) {
         return map.entrySet().stream().sorted(Entry.comparingByKey()).toList();
+    }
+
+    private static void write(ByteWriter out, MirrorSpec mirror, short version) {
+        out.string(mirror.name()).string(mirror.sourceClusterId()).strings(mirror.configs());
+        if (version >= VERSION) {
+            out.int8(mirror.transactional() ? 1 : 0);
+        }
     }
 
     private static void write(ByteWriter out, TopicImage topic, short version) {

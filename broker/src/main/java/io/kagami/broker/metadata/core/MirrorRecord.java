@@ -74,7 +74,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
         @Override
         public void apply(Change change) {
             MirrorSpec was = change.mirrors.get(mirror);
-            change.put(new MirrorSpec(was.name(), was.sourceClusterId(), Change.changed(was.configs(), changes)));
+            change.put(was.withConfigs(Change.changed(was.configs(), changes)));
         }
 
         @Override
@@ -103,8 +103,8 @@ public sealed interface MirrorRecord extends ClusterRecord {
         public void apply(Change change) {
             for (MirrorReplacement mirror : mirrors) {
                 MirrorSpec was = change.mirrors.get(mirror.name());
-                change.put(new MirrorSpec(
-                        mirror.name(), was == null ? null : was.sourceClusterId(), Map.copyOf(mirror.configs())));
+                Map<String, String> configs = Map.copyOf(mirror.configs());
+                change.put(was == null ? new MirrorSpec(mirror.name(), null, configs) : was.withConfigs(configs));
             }
         }
 
@@ -186,8 +186,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
 
         @Override
         public void apply(Change change) {
-            change.put(new MirrorSpec(
-                    mirror, sourceClusterId, change.mirrors.get(mirror).configs()));
+            change.put(change.mirrors.get(mirror).pinnedTo(sourceClusterId));
         }
 
         @Override
@@ -197,6 +196,36 @@ public sealed interface MirrorRecord extends ClusterRecord {
 
         static SourcePinned read(ByteReader in) {
             return new SourcePinned(in.string(), in.string());
+        }
+    }
+
+    /** Sets {@link MirrorSpec#transactional}. */
+    record TransactionCopied(String mirror) implements MirrorRecord {
+        @Override
+        public RecordType type() {
+            return RecordType.TRANSACTION_COPIED;
+        }
+
+        @Override
+        public Refusal check(ClusterState state) {
+            if (!state.brokers().supports(Feature.FORMAT_11)) {
+                return Refusal.of(Errors.UNSUPPORTED_VERSION, "This record needs the same release on every node.");
+            }
+            return state.mirrors().containsKey(mirror) ? null : ClusterRules.unknownMirror(mirror);
+        }
+
+        @Override
+        public void apply(Change change) {
+            change.put(change.mirrors.get(mirror).withTransactions());
+        }
+
+        @Override
+        public void write(ByteWriter out) {
+            out.string(mirror);
+        }
+
+        static TransactionCopied read(ByteReader in) {
+            return new TransactionCopied(in.string());
         }
     }
 

@@ -17,6 +17,7 @@ import io.kagami.broker.metadata.core.MirrorRecord.RestoresFinished;
 import io.kagami.broker.metadata.core.MirrorRecord.SourceIdsLearned;
 import io.kagami.broker.metadata.core.MirrorRecord.SourcePinned;
 import io.kagami.broker.metadata.core.MirrorRecord.TopicAdopted;
+import io.kagami.broker.metadata.core.MirrorRecord.TransactionCopied;
 import io.kagami.broker.metadata.core.ReplicationChange.BrokerFenced;
 import io.kagami.broker.metadata.core.ReplicationChange.BrokerRegistered;
 import io.kagami.broker.metadata.core.ReplicationChange.BrokerUnfenced;
@@ -105,6 +106,7 @@ enum RecordType {
     PUSH_RESTORED(71, PushRecord.Restored::read),
     QUOTAS_SYNCED(75, QuotasSynced::read),
     MIRROR_TOPIC_DELETED(76, TopicRecord.MirrorTopicDeleted::read),
+    TRANSACTION_COPIED(77, TransactionCopied::read),
     BUCKET_ROUND_BEGUN(80, BucketRecord.RoundBegun::read),
     BUCKET_TARGET_SET(81, BucketRecord.TargetSet::read),
     BUCKET_HEADS_COMMITTED(82, BucketRecord.HeadsCommitted::read),

@@ -164,11 +164,12 @@ public final class MirrorAlteration {
         if (topics.isEmpty()) {
             return Optional.empty();
         }
+        MirrorSpec spec = cluster.image().mirrors().get(mirror);
         String named = String.join(", ", topics.subList(0, Math.min(NAMED_MAX, topics.size())));
         String more = topics.size() > NAMED_MAX ? " and " + (topics.size() - NAMED_MAX) + " more" : "";
         return Optional.of("topics.exclude matches running topics, which are paused: " + named + more
                 + "; they stay read-only until failover"
-                + (config.keepsCut()
+                + (config.cutPolicy().keepsCut(spec != null && spec.transactional())
                         ? ". They leave the consistent cut, so a failover can tear the transactions that use them, and groups can skip work"
                         : ""));
     }

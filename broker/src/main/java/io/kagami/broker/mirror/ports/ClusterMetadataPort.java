@@ -16,6 +16,7 @@ import io.kagami.broker.metadata.core.MirrorRecord.SourceId;
 import io.kagami.broker.metadata.core.MirrorRecord.SourceIdsLearned;
 import io.kagami.broker.metadata.core.MirrorRecord.SourcePinned;
 import io.kagami.broker.metadata.core.MirrorRecord.TopicAdopted;
+import io.kagami.broker.metadata.core.MirrorRecord.TransactionCopied;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PartitionImage;
@@ -401,6 +402,11 @@ public final class ClusterMetadataPort implements LocalCluster {
     @Override
     public CompletionStage<Void> pinSource(String mirror, String sourceClusterId) {
         return cluster.propose(new SourcePinned(mirror, sourceClusterId)).thenApply(image -> null);
+    }
+
+    @Override
+    public CompletionStage<Void> markTransactional(String mirror) {
+        return cluster.propose(new TransactionCopied(mirror)).thenApply(image -> null);
     }
 
     @Override

@@ -62,7 +62,7 @@ record LossSummary(String headline, String detail, Severity severity, String com
     }
 
     private static LossSummary cut(MirrorDescription mirror, CutStatus cut) {
-        boolean chosen = StoredFailover.isConsistent(mirror.health().failover());
+        boolean chosen = StoredFailover.usesCut(mirror.health().failover());
         String command = CommandText.of(
                 chosen
                         ? "kagami mirrors failover {mirror} --topics all --dry-run"
@@ -71,7 +71,7 @@ record LossSummary(String headline, String detail, Severity severity, String com
         if (!cut.isProven()) {
             return new LossSummary(
                     "There is no consistent cut",
-                    chosen
+                    StoredFailover.isConsistent(mirror.health().failover())
                             ? "The stored failover would be refused. One with --covered-offsets could tear or repeat transactions."
                             : "A failover could tear or repeat transactions.",
                     Severity.WARNING,
@@ -79,7 +79,7 @@ record LossSummary(String headline, String detail, Severity severity, String com
         }
         return new LossSummary(
                 "The consistent cut is " + cut.age() + " old",
-                (chosen ? "The stored" : "A consistent")
+                (chosen ? "The" : "A consistent")
                         + " failover goes back to it, and drops later transactions whole."
                         + (cut.counted()
                                 ? " Note that " + StatusCode.CUT_COUNTED.of().cause() + "."

@@ -19,15 +19,18 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.StoredFailover;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -156,10 +159,15 @@ public record MirrorResult(
     private List<String> warnings(MirrorResponse response) {
         Map<String, String> completed = new HashMap<>();
         response.notices().forEach(notice -> completed.put(notice.text(), notice.text(context())));
+        Set<String> first = response.notices().stream()
+                .filter(notice -> notice.is(StatusCode.CUT_NOT_USED))
+                .map(Notice::text)
+                .collect(Collectors.toSet());
         return Stream.concat(
                         Stream.ofNullable(json ? null : StoredFailover.of(response.notices()))
                                 .map(stored -> "The stored choice is " + Printable.text(stored.text()) + "."),
                         response.warnings().stream()
+                                .sorted(Comparator.comparing(warning -> !first.contains(warning)))
                                 .map(warning -> completed.getOrDefault(warning, warning))
                                 .map(warning -> "Warning: " + Printable.text(warning)))
                 .toList();

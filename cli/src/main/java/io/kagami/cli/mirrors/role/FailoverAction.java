@@ -1,9 +1,11 @@
 package io.kagami.cli.mirrors.role;
 
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.mirrors.action.ChangeScreen;
 import io.kagami.cli.view.Screen;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.StoredFailover;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,8 +56,8 @@ public final class FailoverAction extends StopAction {
                     "Skip at least N offsets above the source's end, for consumers that store their own, such as Flink. Also 'auto' or 'none'.")
     private Long offsetGap;
 
-    /** Whether the mirror's configs choose the cut; null until a preview has told. */
-    private Boolean storesCut;
+    /** Null until a preview has told. */
+    private Boolean previewsCut;
 
     static final class OffsetGapConverter implements ITypeConverter<Long> {
         @Override
@@ -111,12 +113,15 @@ public final class FailoverAction extends StopAction {
     @Override
     protected void onPreview(MirrorResponse preview) {
         if (preview.errorCode() == 0) {
-            storesCut = StoredFailover.isConsistent(StoredFailover.of(preview.notices()));
+            previewsCut = StoredFailover.isConsistent(StoredFailover.of(preview.notices()))
+                    || !new ChangeScreen(preview)
+                            .having(StatusCode.CUT_FORECAST)
+                            .isEmpty();
         }
     }
 
     private boolean goesToCut() {
-        return consistent || Boolean.TRUE.equals(storesCut);
+        return consistent || Boolean.TRUE.equals(previewsCut);
     }
 
     @Override
@@ -149,8 +154,8 @@ public final class FailoverAction extends StopAction {
         return Optional.of(
                 "Mirroring stops and the topics become writable. Records that are not mirrored yet will be missing on the destination. "
                         + "If a topic is forwarded, its producers on Kagami keep running, and their records no longer reach the source."
-                        + (storesCut == null && modes() == 0
-                                ? " If the mirror has failover.mode=consistent, the logs are also truncated to its cut."
+                        + (previewsCut == null && modes() == 0
+                                ? " If the mirror has a consistent cut, the logs may also be truncated to it."
                                 : ""));
     }
 }

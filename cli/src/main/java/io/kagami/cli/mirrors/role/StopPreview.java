@@ -67,6 +67,9 @@ final class StopPreview {
                 .filter(topic -> forecasts.containsKey(topic.topic())
                         && !ChangeScreen.has(topic, StatusCode.DRAIN_BLOCKED, StatusCode.STOP_BLOCKED))
                 .toList();
+        if (CutFacts.has(change.response().notices(), StatusCode.CUT_NOT_USED)) {
+            answer.verdict(CutFacts.NOT_USED);
+        }
         outage.ifPresent(notice -> answer.verdict(Outage.verdict(notice)));
         answer.verdict(verdict(blocked));
         if (!change.refused().isEmpty()) {

@@ -58,6 +58,9 @@ public record StopResult(ChangeScreen change, String noun) {
     public Answer answer(Screen screen, String mirror, Lookup lookup) {
         List<TopicResult> refused = change.refused();
         Answer answer = new Answer(screen);
+        if (CutFacts.has(change.response().notices(), StatusCode.CUT_NOT_USED)) {
+            answer.verdict(CutFacts.NOT_USED);
+        }
         if (!refused.isEmpty()) {
             answer.verdict("The " + noun + " did not complete for " + ChangeScreen.counted(refused));
         }

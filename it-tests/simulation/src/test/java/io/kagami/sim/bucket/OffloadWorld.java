@@ -49,6 +49,8 @@ public final class OffloadWorld {
         this.world = world;
         this.bucket = new SimBucket(world);
         this.mirror = new MirrorWorld(world, nodes, settings);
+        // A cut would hold back the eviction of the newest batches.
+        mirror.configs.put("failover.mode", "covered");
         this.source = mirror.source.create(TOPIC, 1).partitions.get(0);
     }
 

@@ -71,7 +71,6 @@ class ConsistentFailoverTest {
             pipelines = new Pipelines(world, target, transactions, mix);
             audit = new CutAudit(world, pipelines, Set.of());
             world.source.create(SHARED.topic(), 2);
-            world.configs.put(KEEP_CUT, "true");
             world.run(2_000);
             scenario.run();
         });
@@ -158,7 +157,7 @@ class ConsistentFailoverTest {
     }
 
     private void failOver() {
-        Operator.ok(world.operator.stop(ALL, Permit.CONSISTENT));
+        Operator.ok(world.operator.stop(ALL));
         assertReachedCut();
     }
 
@@ -383,9 +382,9 @@ class ConsistentFailoverTest {
     }
 
     @Test
-    void itIsRefusedWithoutTheConfig() {
+    void itIsRefusedIfTheConfigsTurnTheCutOff() {
         simulate(() -> {
-            world.configs.remove(KEEP_CUT);
+            world.configs.put(KEEP_CUT, "false");
             world.startMirror();
             world.run(3_000);
             assertRefused(ALL, StatusCode.CUT_DISABLED);

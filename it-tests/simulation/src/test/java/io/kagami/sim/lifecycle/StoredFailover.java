@@ -21,9 +21,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.apache.kafka.common.TopicPartition;
 
-/** An operator who stores the choice of failover, gets a passing check, loses the source, and runs the runbook's one command. */
+/** An operator who stores the choice of failover or leaves it to the defaults, gets a passing check, loses the source, and runs the runbook's one command. */
 final class StoredFailover {
 
+    private static final String UNSET = "unset";
     private static final int CHECKS_MAX = 60;
     private static final int CHECKS_WITH_CHURN = 5;
     private static final int CHECK_PAUSE_MS = 1_500;
@@ -51,7 +52,7 @@ final class StoredFailover {
         this.operator = world.mirror.operator;
         this.applications = world.mirror.applications;
         this.random = world.random;
-        this.mode = Mix.pick(random, List.of("consistent", "consistent", "consistent", "covered", "covered", "latest"));
+        this.mode = Mix.pick(random, List.of("consistent", UNSET, UNSET, UNSET, "covered", "latest"));
         this.gap = Mix.pick(random, List.of("none", "none", "auto", "1000"));
         if (world.isUpgraded()) {
             world.mirror.configs.putAll(choice());
@@ -63,7 +64,9 @@ final class StoredFailover {
     }
 
     private Map<String, String> choice() {
-        return new TreeMap<>(Map.of("failover.mode", mode, "failover.offset.gap", gap));
+        Map<String, String> choice = new TreeMap<>(Map.of("failover.mode", mode, "failover.offset.gap", gap));
+        choice.values().removeIf(UNSET::equals);
+        return choice;
     }
 
     /** The faults and commands must have ended. A cluster that still has an old node stores no choice, and so has the default one. */
@@ -147,7 +150,7 @@ final class StoredFailover {
 
     private CutAudit.Promise promise(CheckClusterMirrorResponse check, long checkedAtMs) {
         long lagMs = Math.max(check.lagMs(), IDLE_MS);
-        boolean consistent = stored && mode.equals("consistent");
+        boolean consistent = stored ? mode.equals("consistent") || mode.equals(UNSET) : check.cut() != null;
         // The latest offsets are limited to what was copied at their sync.
         long offsetsAgeMs = check.offsetsAgeMs() + (stored && mode.equals("latest") ? lagMs : 0);
         return new CutAudit.Promise(

@@ -265,7 +265,7 @@ class CutSelectionsTest {
             world.source.stopAll();
             assertThat(world.committed("audit", "logs", 0)).isEqualTo(9);
 
-            assertWarns(StatusCode.OFFSETS_GO_BACK, "logs");
+            assertWarns(StatusCode.OFFSETS_GO_BACK, "logs", Permit.COVERED_OFFSETS);
             assertThat(world.committed("audit", "logs", 0)).isEqualTo(2);
             ok(world.operator.stop("all", Permit.CONSISTENT));
             assertAtCut();

@@ -39,6 +39,7 @@ class MirroringTest {
     @Test
     void theCliChecksVerifiesAndDrainsACluster() {
         simulate(1, 3, Map.of(), world -> {
+            world.configs.put("failover.mode", "covered");
             SourceLog log = mirrored(world, 2, 5);
             log.appendTransactional(7);
             log.endTransaction(7, true);

@@ -27,7 +27,8 @@ class TriggeredSyncTest {
             world.source.holes = 0;
             var unused = new Target(world.source);
             transactions = new Transactions(world.source);
-            world.configs.putAll(Map.of("failover.consistent", "true", "groups.sync.interval.ms", "60000"));
+            world.configs.putAll(Map.of(
+                    "failover.mode", "covered", "failover.consistent", "true", "groups.sync.interval.ms", "60000"));
             world.source.create("t0", 1);
             world.source.create("t1", 1);
             IntStream.range(0, 30).forEach(i -> world.source.log("t0", 0).appendBatch(1, 10));

@@ -54,6 +54,7 @@ class FrozenClusterTest {
                                     "offsets.retention.check.interval.ms",
                                     "1000"));
                     world.source.holes = 0;
+                    world.mirror.configs.put("failover.mode", "covered");
                     world.mirrorTopic();
                     committed = world.log(0).end;
                     world.source.produce(world.log(0), 20);

@@ -32,6 +32,8 @@ class RelayRetentionTest {
     void aGapAfterThePlanMovesTheTargetsStartWithoutMarkers(boolean hasRecords) {
         simulate(1, world -> {
             if (hasRecords) {
+                // A cut would keep the records, and pad the gap.
+                world.mirror.configs.put("failover.mode", "covered");
                 world.write();
             }
             world.startMirrors();

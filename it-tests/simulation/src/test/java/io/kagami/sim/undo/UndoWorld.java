@@ -55,6 +55,8 @@ final class UndoWorld extends TargetWorld {
         super(simulated, nodes, settings);
         this.bucket = bucket;
         mirror.configs.put("groups.sync.interval.ms", "2000");
+        // The source has transactions but shows no internal topics, so the default would fail the check.
+        mirror.configs.put("failover.mode", "covered");
     }
 
     static UndoWorld create(World simulated, int nodes, boolean backup) {

@@ -55,6 +55,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
     private final BlockedLogs blocked;
     private final BufferGate gate;
     private final HiddenTails hidden;
+    private final TransactionWatch transactions;
 
     FetchResponseHandler(
             LeaderContext mirror,
@@ -66,6 +67,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             BatchProbe probe,
             BlockedLogs blocked,
             BufferGate gate) {
+        this.transactions = new TransactionWatch(mirror);
         this.gate = gate;
         this.blocked = blocked;
         this.mirror = mirror;
@@ -262,6 +264,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
         part.onBatchEpoch(walk.maxEpoch());
         // A leader reads its high watermark before its batches, which can therefore exceed it.
         part.onValidated(walk, good);
+        transactions.onBatches(good);
         if (verdict.raiseTo() >= 0) {
             part.owner().raiseEpoch(verdict.raiseTo());
         }

@@ -168,7 +168,7 @@ public final class PartitionFetch {
 
     /** The log start offset must not pass this one before the mirror's cut has advanced. */
     public long heldOffset() {
-        return mirror.config().keepsCut() ? mirror.cluster().configs().hold(id).startOffset() : Long.MAX_VALUE;
+        return mirror.keepsCut() ? mirror.cluster().configs().hold(id).startOffset() : Long.MAX_VALUE;
     }
 
     public void onSourceStart(long offset) {

@@ -30,8 +30,10 @@ final class BookmarkReader {
 
     private final SourceLogs sourceLogs;
     private final BookmarkReplay replay;
+    private final long entriesMax;
 
-    private BookmarkReader(SourceLogs sourceLogs, BookmarkReplay replay) {
+    private BookmarkReader(SourceLogs sourceLogs, BookmarkReplay replay, long entriesMax) {
+        this.entriesMax = entriesMax;
         this.sourceLogs = sourceLogs;
         this.replay = replay;
     }
@@ -46,7 +48,8 @@ final class BookmarkReader {
             return CompletableFuture.completedFuture(null);
         }
         BookmarkReplay replay = new BookmarkReplay(unchanged(members.scope(), stored), stored.groups());
-        BookmarkReader reader = new BookmarkReader(sourceLogs, replay);
+        BookmarkReader reader =
+                new BookmarkReader(sourceLogs, replay, mirror.options().cutEntriesMax());
         InternalRecords codec = mirror.internalRecords();
         BiConsumer<PartitionName, BatchView> offsets =
                 (at, batch) -> replay.replay(at, InternalBatches.piece(batch), InternalBatches.offsets(codec, batch));
@@ -104,7 +107,7 @@ final class BookmarkReader {
                                     positions,
                                     (at, from, batches) -> InternalBatches.read(at, from, batches, batch -> {
                                         reader.accept(at, batch);
-                                        requireRoom(replay.size() <= CutSession.ENTRIES_MAX);
+                                        requireRoom(replay.size() <= entriesMax);
                                     }))
                             .thenRun(() -> positions.forEach((at, position) ->
                                     requireRecords(at, position >= ends.get(at).offset())));

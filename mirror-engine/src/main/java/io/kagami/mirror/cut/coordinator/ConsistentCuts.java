@@ -24,8 +24,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -99,7 +101,7 @@ public final class ConsistentCuts {
 
     /** Null if the mirror keeps no cut, or has no mirrored topic. */
     public CutStatus status() {
-        List<LocalTopic> topics = mirror.config().keepsCut() ? CutScope.mirrored(mirror) : List.of();
+        List<LocalTopic> topics = mirror.keepsCut() ? CutScope.mirrored(mirror) : List.of();
         if (topics.isEmpty()) {
             return null;
         }
@@ -142,31 +144,63 @@ public final class ConsistentCuts {
     /**
      * Reviews a consistent failover of these topics. The stored cut then stays as it is until the stage of {@code then} has completed, which must not wait
      * for the partitions to stop.
+     *
+     * @param patienceMs after this time, the review is a refusal; -1 to wait until each leader has responded or failed
+     * @param objection the caller's reason to refuse a cut that could be reached
      */
     public <T> CompletableFuture<T> review(
-            List<LocalTopic> topics, boolean forced, Function<CutReview, CompletionStage<T>> then) {
+            List<LocalTopic> topics,
+            boolean forced,
+            long patienceMs,
+            Function<CutReview, Optional<Notice>> objection,
+            Function<CutReview, CompletionStage<T>> then) {
         pins++;
-        return awaitTurn(topics, TURN_MS)
-                .thenCompose(settled -> reviewer.review(topics, forced))
+        CompletableFuture<CutReview> reviewed = reviewInTurn(topics, forced, TURN_MS);
+        CutReview late = CutReview.refused(StatusCode.CUT_FAILED.of("a node does not respond"));
+        return (patienceMs < 0 ? reviewed : flow.within(patienceMs, reviewed, late))
+                .thenApply(review -> review.refusal() == null
+                        ? objection.apply(review).map(CutReview::refused).orElse(review)
+                        : review)
                 .thenCompose(review -> review.refusal() == null
                         ? release.admit(() -> then.apply(review))
                         : flow.on(then.apply(review)))
                 .whenComplete((result, failure) -> pins--);
     }
 
-    private CompletableFuture<Void> awaitTurn(List<LocalTopic> topics, long forMs) {
+    /** Another failover can be admitted during the review, so only its result shows whether it was this one's turn. */
+    private CompletableFuture<CutReview> reviewInTurn(List<LocalTopic> topics, boolean forced, long forMs) {
+        Supplier<CompletableFuture<CutReview>> later =
+                () -> flow.delay(POLL_MS).thenCompose(due -> reviewInTurn(topics, forced, forMs - POLL_MS));
+        BooleanSupplier waits = () -> forMs > 0
+                && selection.awaitsReceipts()
+                && reviewer.otherFailover(topics).isPresent();
         return selection
                 .renew()
-                .thenCompose(settled -> forMs > 0
-                                && selection.awaitsReceipts()
-                                && reviewer.otherFailover(topics).isPresent()
-                        ? flow.delay(POLL_MS).thenCompose(later -> awaitTurn(topics, forMs - POLL_MS))
-                        : CompletableFuture.completedFuture(null));
+                .thenCompose(settled -> waits.getAsBoolean()
+                        ? later.get()
+                        : reviewer.review(topics, forced)
+                                .thenCompose(review -> review.refusal() != null && waits.getAsBoolean()
+                                        ? later.get()
+                                        : CompletableFuture.completedFuture(review)));
+    }
+
+    /** What a failover must say if it stops these topics without the cut, which was refused for this cause. */
+    public List<Notice> unused(List<LocalTopic> topics, Notice cause) {
+        return topics.stream().anyMatch(this::canTear)
+                ? List.of(new CutStatus(-1, false, List.of(cause)).explain(StatusCode.CUT_NOT_USED.of()))
+                : List.of();
+    }
+
+    /** Only a cut can tell that no transaction has used a topic, because the log of an input topic does not show it. */
+    private boolean canTear(LocalTopic topic) {
+        return mirror.keepsCut()
+                && mirror.settings().isTransactional()
+                && (!selection.isInside(topic) || selection.isTransactional(topic));
     }
 
     /** Present if an ordinary failover of these topics would cost other topics their cut. */
     public CompletableFuture<Optional<Notice>> spends(List<LocalTopic> topics) {
-        return mirror.config().keepsCut() && !stored.isLoaded()
+        return mirror.keepsCut() && !stored.isLoaded()
                 ? stored.settle().thenCompose(loaded -> reviewer.spends(topics))
                 : reviewer.spends(topics);
     }
@@ -232,7 +266,7 @@ public final class ConsistentCuts {
 
     /** See {@link CoordinatorCalls#beforeWritable}. Without a cut, the offsets are only clamped, as in any other stop. */
     public CompletionStage<Void> beforeWritable(List<FinalLog> logs) {
-        if (!mirror.config().keepsCut() && !selection.awaitsReceipts()) {
+        if (!mirror.keepsCut() && !selection.awaitsReceipts()) {
             return syncs.clampOffsets(logs);
         }
         return stored.settle().thenCompose(settled -> {
@@ -299,10 +333,13 @@ public final class ConsistentCuts {
                         header.counted()));
     }
 
-    /** What the receipt of a consistent failover must name. */
+    /** What the receipt of a failover must say about the cut. */
     public List<Notice> differences(LocalTopic topic) {
         if (!topic.role().lastStop().isConsistent()) {
-            return List.of();
+            boolean failedOver = topic.role().isStopped()
+                    && !topic.role().wasDrained()
+                    && !topic.role().lastStop().isUndo();
+            return failedOver && canTear(topic) ? List.of(StatusCode.CUT_NOT_USED.of()) : List.of();
         } else if (isOmitted(topic)) {
             return List.of(StatusCode.CUT_OMITS_TOPICS.of(topic.name()));
         } else if (wasMissed(topic)) {

@@ -26,6 +26,7 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -72,6 +73,10 @@ final class CutKeeper {
             StatusCode.CUT_SOURCE_IS_MIRROR,
             StatusCode.CUT_TOO_LARGE);
 
+    /** A session can start in spite of these causes, so only a stored cut shows that they are gone. */
+    private static final Set<StatusCode> OF_ROUNDS =
+            EnumSet.of(StatusCode.CUT_TOO_LARGE, StatusCode.CUT_RECORD_UNKNOWN);
+
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final PartitionLeaders leaders;
@@ -93,6 +98,9 @@ final class CutKeeper {
 
     /** Why the stored cut was given up, until another is stored. */
     private Notice lost;
+
+    /** The internal topics that the source has used without showing them. */
+    private final Set<String> hidden = new HashSet<>();
 
     private long provenAtMs = Long.MIN_VALUE;
     private long stalledMs;
@@ -150,7 +158,7 @@ final class CutKeeper {
         long startedAtMs = mirror.executor().elapsedMs();
         stored.settle().thenCompose(loaded -> step()).whenComplete((done, failure) -> {
             long periodMs = failure == null ? onSuccess() : onFailure(Causes.of(failure));
-            running = mirror.config().keepsCut() || !stored.isEmpty();
+            running = mirror.keepsCut() || !stored.isEmpty();
             if (running) {
                 mirror.executor()
                         .after(
@@ -170,20 +178,20 @@ final class CutKeeper {
         if (inUse.getAsBoolean()) {
             return CompletableFuture.completedFuture(null);
         }
-        List<LocalTopic> topics = mirror.config().keepsCut() ? CutScope.mirrored(mirror) : List.of();
-        Optional<Notice> forwarded = forwarded(topics);
+        List<LocalTopic> topics = mirror.keepsCut() ? CutScope.mirrored(mirror) : List.of();
+        Optional<Notice> impossible = impossibility(mirror, topics);
         boolean spent = stored.header().filter(CutRows.Header::isUsed).isPresent();
         if (spent && selection.isDivided()) {
             return selection.renew();
         }
-        if (isInvalid() || ((topics.isEmpty() || forwarded.isPresent() || spent) && !stored.isEmpty())) {
+        if (isInvalid() || ((topics.isEmpty() || impossible.isPresent() || spent) && !stored.isEmpty())) {
             endSession();
             return stored.delete(() -> !inUse.getAsBoolean())
                     .thenAccept(deleted -> state = deleted ? state.valid() : state);
         }
-        if (topics.isEmpty() || forwarded.isPresent() || !mirror.cluster().supports(Feature.FAILOVER_OPTIONS)) {
+        if (topics.isEmpty() || impossible.isPresent() || !mirror.cluster().supports(Feature.FAILOVER_OPTIONS)) {
             endSession();
-            halted = topics.isEmpty() ? null : forwarded.orElseGet(StatusCode.CUT_NEEDS_UPGRADE::of);
+            halted = topics.isEmpty() ? null : impossible.orElseGet(StatusCode.CUT_NEEDS_UPGRADE::of);
             return CompletableFuture.completedFuture(null);
         }
         CutSession current = state.session();
@@ -205,7 +213,11 @@ final class CutKeeper {
         return state instanceof Tracking tracking ? advance(tracking.session(), topics) : start();
     }
 
-    static Optional<Notice> forwarded(List<LocalTopic> topics) {
+    /** Why these topics of the mirror can have no cut, whatever the source does. */
+    static Optional<Notice> impossibility(MirrorContext mirror, List<LocalTopic> topics) {
+        if (!mirror.config().prefix().isEmpty()) {
+            return Optional.of(StatusCode.CUT_DISABLED.of("it has topics.prefix"));
+        }
         List<String> names = topics.stream()
                 .filter(LocalTopic::isForwarded)
                 .map(LocalTopic::name)
@@ -218,15 +230,15 @@ final class CutKeeper {
                 .refresh()
                 .thenCompose(refreshed -> CutMembers.read(mirror, source, stored))
                 .thenCompose(members -> {
+                    requireShown(members.offsets());
+                    requireShown(members.states());
                     CutSession next = new CutSession(mirror, source, leaders, syncs, members, () -> sendHolds(false));
                     return next.start(distrusted ? null : stored).whenComplete((done, failure) -> {
                         partitions = next.partitions();
                         state = state.with(next);
                         if (failure != null) {
                             endSession();
-                        } else if (halted != null
-                                && !halted.is(StatusCode.CUT_TOO_LARGE)
-                                && !halted.is(StatusCode.CUT_RECORD_UNKNOWN)) {
+                        } else if (halted != null && OF_ROUNDS.stream().noneMatch(halted::is)) {
                             halted = null;
                         }
                     });
@@ -239,6 +251,14 @@ final class CutKeeper {
                 }));
     }
 
+    /** A cut from a pause between two transactions would never advance, and would only hold back retention. */
+    private void requireShown(CutScope.Topic internal) {
+        if (internal.isMissing() && hidden.contains(internal.name())) {
+            invalidateIf(!stored.isEmpty());
+            throw new Halt(StatusCode.CUT_TOPIC_HIDDEN.of(internal.name()));
+        }
+    }
+
     private CompletableFuture<?> advance(CutSession current, List<LocalTopic> topics) {
         current.members().onRound(topics);
         return current.round(isHurried(), this::onTruncations)
@@ -248,6 +268,7 @@ final class CutKeeper {
                             && halt.notice().is(StatusCode.CUT_MISMATCH)
                             && current.tracker().counts());
                     distrusted = true;
+                    current.hiddenTopic().ifPresent(hidden::add);
                     endSession();
                     return CompletableFuture.failedFuture(failure);
                 })
@@ -391,7 +412,7 @@ final class CutKeeper {
     /** Has a timer of its own, because a round can wait long for the source. A broker that has restarted cleans nothing before it is told. */
     private void hold(long previousMs) {
         long nowMs = mirror.executor().elapsedMs();
-        holding = mirror.config().keepsCut();
+        holding = mirror.keepsCut();
         if (!holding) {
             return;
         }

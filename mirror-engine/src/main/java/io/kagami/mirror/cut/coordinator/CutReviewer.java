@@ -4,6 +4,7 @@ import static io.kagami.mirror.cut.coordinator.CutSelection.naming;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.config.CutPolicy;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.cut.core.CutPlan;
 import io.kagami.mirror.cut.core.GroupOffsets;
@@ -39,18 +40,21 @@ record CutReviewer(
         CutSelection selection) {
     /** Why the topics cannot fail over to the stored cut, as far as the metadata shows. */
     Optional<Notice> refusal(List<LocalTopic> topics) {
-        if (!mirror.config().keepsCut()) {
-            return Optional.of(StatusCode.CUT_DISABLED.of());
+        if (!mirror.keepsCut()) {
+            return Optional.of(StatusCode.CUT_DISABLED.of(
+                    mirror.config().cutPolicy() == CutPolicy.NEVER
+                            ? "failover.mode or failover.consistent turns it off"
+                            : "it has copied no transaction"));
         }
-        Optional<Notice> forwarded = CutKeeper.forwarded(CutScope.mirrored(mirror));
+        Optional<Notice> impossible = CutKeeper.impossibility(mirror, CutScope.mirrored(mirror));
         boolean usable = stored.header()
                 .filter(header -> (!header.isUsed() || selection.isDivided())
                         && header.groupFilter()
                                 .equals(CutKeeper.groupFilter(mirror.config().filters())))
                 .isPresent();
         List<LocalTopic> inside = topics.stream().filter(selection::isInside).toList();
-        if (forwarded.isPresent()) {
-            return forwarded;
+        if (impossible.isPresent()) {
+            return impossible;
         } else if (!usable || keeper.isInvalid() || inside.stream().anyMatch(this::hasChanged)) {
             Optional<Notice> cause = keeper.obstacle();
             return Optional.of(StatusCode.CUT_UNPROVEN
@@ -210,7 +214,7 @@ record CutReviewer(
 
     /** The topics that could go to the cut now, and that an ordinary failover of these leaves behind. */
     List<LocalTopic> dependents(List<LocalTopic> topics) {
-        List<LocalTopic> others = mirror.config().keepsCut() ? selection.remaining(topics) : List.of();
+        List<LocalTopic> others = mirror.keepsCut() ? selection.remaining(topics) : List.of();
         return others.isEmpty() || refusal(others).isPresent() ? List.of() : others;
     }
 

@@ -66,6 +66,12 @@ final class CutRows {
             return new Header(atMs, counted, groupFilter, other, applied, problem, groupsUnset, plainLagMs);
         }
 
+        /** This cut, while groups without transactions may still have the offsets of an earlier one. */
+        Header withOffsetsOf(Header earlier) {
+            long lagMs = Math.max(plainLagMs, atMs - earlier.atMs + earlier.plainLagMs);
+            return new Header(atMs, counted, groupFilter, checksum, applied, problem, groupsUnset, lagMs);
+        }
+
         Header unused() {
             return new Header(atMs, counted, groupFilter, checksum, false, "", "", plainLagMs);
         }
@@ -252,6 +258,11 @@ final class CutRows {
                 : RowCodec.encode(out -> out.flag(group.transactional())
                         .list(group.offsets().entrySet(), each -> out.varlong(each.getKey())
                                 .offset(each.getValue())));
+    }
+
+    /** Whether this is the row of a group that has committed no transaction in the topic. The row may be null. */
+    static boolean isPlainGroup(String name, ByteBuffer row) {
+        return name.startsWith(GROUP) && (row == null || row.get(row.position()) == 0);
     }
 
     static List<GroupOffsets> groups(Map<String, ByteBuffer> rows) {

@@ -25,15 +25,22 @@ record CutScope(List<Topic> topics, NewTopics newTopics, List<String> missed, Li
             return new Topic(topic.name(), topic.topicId(), topic.partitions(), topic.forwardingIndex());
         }
 
-        /** One of Kafka's internal topics. It fails with a {@link Halt} if the source does not show it. */
+        /**
+         * One of Kafka's internal topics. It has no partitions if the source does not show it, because Kafka creates it for its first user. It fails with
+         * a {@link Halt} if the source denies it.
+         */
         static Topic internal(ClusterMetadata metadata, String name) {
             ClusterMetadata.Topic found = metadata.topics().get(name);
             if (found != null && found.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()) {
                 throw new Halt(StatusCode.CUT_DENIED.of(name));
             } else if (found == null || found.partitions().isEmpty()) {
-                throw new Halt(StatusCode.CUT_TOPIC_HIDDEN.of(name));
+                return new Topic(name, Uuid.ZERO_UUID, 0, 0);
             }
             return new Topic(name, found.topicId(), found.partitions().size(), 0);
+        }
+
+        boolean isMissing() {
+            return partitions == 0;
         }
 
         List<PartitionName> all() {

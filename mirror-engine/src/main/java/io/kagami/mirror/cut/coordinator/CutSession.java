@@ -15,7 +15,9 @@ import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
+import io.kagami.mirror.ports.InternalRecords.StateRecord;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
@@ -57,9 +59,6 @@ import org.apache.kafka.common.protocol.Errors;
  * mirror's loop only.
  */
 final class CutSession {
-    /** The waiting transactions share the limit of the group offsets. */
-    static final long ENTRIES_MAX = SourceOffsets.ENTRIES_MAX;
-
     /** The time between a barrier and the scan, in which a mirror that is caught up passes the barrier. */
     private static final long SETTLE_MS = 150;
 
@@ -106,6 +105,7 @@ final class CutSession {
     /** Why the current round could not read all of the source, or null. */
     private Throwable readFailure;
 
+    private String hiddenTopic;
     private Logs logs;
     /** The number of logs that the last barrier has lacked. */
     private int unlisted;
@@ -279,6 +279,9 @@ final class CutSession {
         if (mirror.executor().elapsedMs() >= bookmarkAtMs) {
             proposeBookmark();
         }
+        if (members.offsets().isMissing() && hasSyncedGroups()) {
+            return CompletableFuture.failedFuture(hidden(members.offsets()));
+        }
         commits.takeShareOffsets().forEach(tracker::onShareOffsets);
         CompletableFuture<SourceEnds> ends = new CompletableFuture<>();
         return tolerate(() -> members.refresh()
@@ -302,11 +305,35 @@ final class CutSession {
                     return tolerate(this::checkGroups);
                 })
                 .thenApply(done -> {
-                    if (ends.isDone()) {
+                    if (ends.isDone() && !members.offsets().isMissing()) {
                         onOffsetsRead(ends.join());
                     }
                     return Optional.ofNullable(readFailure);
                 });
+    }
+
+    private boolean hasSyncedGroups() {
+        return !syncs.groupsOf(members.scope().topics().stream()
+                        .map(CutScope.Topic::name)
+                        .toList())
+                .isEmpty();
+    }
+
+    /** A missing internal topic counts as empty, until something shows that it is in use. If the source has just created it, the next session finds it. */
+    private Halt hidden(CutScope.Topic internal) {
+        hiddenTopic = internal.name();
+        return new Halt(StatusCode.CUT_TOPIC_HIDDEN.of(internal.name()));
+    }
+
+    private void requirePresent(CutScope.Topic internal, boolean used) {
+        if (used && internal.isMissing()) {
+            throw hidden(internal);
+        }
+    }
+
+    /** The missing internal topic that has ended this session. */
+    Optional<String> hiddenTopic() {
+        return Optional.ofNullable(hiddenTopic);
     }
 
     /** A log that has become shorter or unreadable may be that of a deleted or recreated topic, so the metadata is read before that is believed. */
@@ -402,7 +429,7 @@ final class CutSession {
     }
 
     private void requireRoom(long entries) {
-        if (entries > ENTRIES_MAX) {
+        if (entries > mirror.options().cutEntriesMax()) {
             throw new Halt(StatusCode.CUT_TOO_LARGE
                     .of()
                     .with("reason", obstacle().map(Notice::cause).orElse(null)));
@@ -463,6 +490,7 @@ final class CutSession {
         return leaders.scan(scans).thenAccept(responses -> {
             List<Notice> problems = new ArrayList<>();
             responses.forEach(found -> found.forEach((id, scan) -> {
+                requirePresent(members.states(), !scan.pieces().isEmpty());
                 tracker.onScan(partitions.get(id).at(), withPadding(id, scan)).ifPresent(problems::add);
                 if (!scan.truncations().all().isEmpty() && !tracker.topics().isOutside(id.topic())) {
                     scanned.accept(id, scan.truncations());
@@ -507,6 +535,7 @@ final class CutSession {
     private void onOffsets(PartitionName at, BatchView batch) {
         SortedMap<Long, OffsetRecord> records = InternalBatches.offsets(mirror.internalRecords(), batch);
         Piece piece = InternalBatches.piece(batch);
+        requirePresent(members.states(), piece != null);
         tracker.onOffsets(at, batch.lastOffset() + 1, piece, records);
         commits.onBatch(at, piece, records.values());
     }
@@ -536,10 +565,14 @@ final class CutSession {
                 at,
                 from,
                 batches,
-                batch -> InternalBatches.states(
-                        mirror.internalRecords(),
-                        batch,
-                        (state, offset) -> require(tracker.onState(at.partition(), offset, state, nowMs))));
+                batch -> InternalBatches.states(mirror.internalRecords(), batch, (state, offset) -> {
+                    requirePresent(members.offsets(), commitsOffsets(state));
+                    require(tracker.onState(at.partition(), offset, state, nowMs));
+                }));
+    }
+
+    private static boolean commitsOffsets(StateRecord state) {
+        return state.partitions().stream().anyMatch(at -> at.topic().equals(InternalRecords.OFFSETS_TOPIC));
     }
 
     /** Returns the offset after the last batch. */

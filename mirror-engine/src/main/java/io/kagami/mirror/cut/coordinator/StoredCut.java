@@ -13,13 +13,9 @@ import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.cut.core.TopicStanding;
 import io.kagami.mirror.cut.core.TopicStanding.Place;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Halt;
-import io.kagami.mirror.ports.FailoverStore;
 import io.kagami.mirror.ports.FailoverStore.Table;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.protocol.LongNames;
-import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -33,20 +29,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.function.ToLongBiFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The mirror's durable cut. Each change is one atomic write of the rows that differ. Reads and writes run one at a time, and a failed write is followed
+ * The mirror's durable cut. Each change writes the rows that differ, and is atomic except for the offsets of groups without transactions. Reads and writes run one at a time, and a failed write is followed
  * by a load, so the getters never show anything that a successor would not find. Used on the mirror's loop only.
  */
 final class StoredCut {
     private static final Logger LOG = LoggerFactory.getLogger(StoredCut.class);
-    /** A write can also have the names of all earlier rows. */
-    private static final int BYTES_MAX = FailoverStore.WRITE_BYTES_MAX / 2;
     /** How often the time of a cut is stored while nothing else changes. */
     private static final long IDLE_MS = 10_000;
 
@@ -69,7 +62,6 @@ final class StoredCut {
     private CutScope scope = CutRows.scope(null);
     private Set<Long> producers = Set.of();
     private long checksum;
-    private long bytes;
     /** On the monotonic clock. It can be later than the header's time. */
     private long atMs;
 
@@ -122,17 +114,12 @@ final class StoredCut {
     private void put(String name, ByteBuffer value) {
         if (!name.equals(CutRows.HEADER)) {
             checksum += checksum(name, value) - checksum(name, rows.get(name));
-            bytes += bytes(name, value) - bytes(name, rows.get(name));
             rows.compute(name, (any, earlier) -> value);
         }
     }
 
     private static long checksum(String name, ByteBuffer value) {
         return value == null ? 0 : CutRows.checksum(name, value);
-    }
-
-    private static long bytes(String name, ByteBuffer value) {
-        return value == null ? 0 : LongNames.bytes(name) + value.remaining();
     }
 
     boolean isLoaded() {
@@ -282,15 +269,12 @@ final class StoredCut {
                 changes.put(CutRows.BOOKMARK, CutRows.bytes(cut.bookmark()));
             }
             changes.entrySet().removeIf(change -> Objects.equals(change.getValue(), rows.get(change.getKey())));
-            if (bytes + growth(changes, StoredCut::bytes) > BYTES_MAX) {
-                throw new Halt(StatusCode.CUT_TOO_LARGE.of());
-            }
             long wallMs = mirror.executor().nowMs() - (mirror.executor().elapsedMs() - cut.atMs());
             Header stamped = new Header(
                     wallMs,
                     cut.counted(),
                     groupFilter,
-                    checksum + growth(changes, StoredCut::checksum),
+                    0,
                     false,
                     "",
                     "",
@@ -329,11 +313,12 @@ final class StoredCut {
         });
     }
 
-    private long growth(Map<String, ByteBuffer> changes, ToLongBiFunction<String, ByteBuffer> measure) {
-        return changes.entrySet().stream()
-                .mapToLong(change -> measure.applyAsLong(change.getKey(), change.getValue())
-                        - measure.applyAsLong(change.getKey(), rows.get(change.getKey())))
-                .sum();
+    private long checksumAfter(Map<String, ByteBuffer> changes) {
+        return checksum
+                + changes.entrySet().stream()
+                        .mapToLong(change -> checksum(change.getKey(), change.getValue())
+                                - checksum(change.getKey(), rows.get(change.getKey())))
+                        .sum();
     }
 
     private Map<String, ByteBuffer> deletions() {
@@ -360,8 +345,7 @@ final class StoredCut {
             }
             boolean stays = hasStandings() && !topics.keySet().equals(Set.of(topic));
             Map<String, ByteBuffer> changes = stays ? removal(topic) : deletions();
-            Header next = stays ? header.withChecksum(checksum + growth(changes, StoredCut::checksum)) : null;
-            return write(next, changes).thenApply(done -> {
+            return write(stays ? header : null, changes).thenApply(done -> {
                 decode();
                 return true;
             });
@@ -395,7 +379,31 @@ final class StoredCut {
                 : write(change.apply(header), new TreeMap<>()));
     }
 
+    /**
+     * A crash between two writes leaves no cut if there was none before, or is to be none afterwards. Otherwise it leaves the new cut, in which some
+     * groups without transactions have their earlier offsets and so repeat more work.
+     *
+     * @param next null to delete the cut; its checksum is ignored
+     */
     private CompletableFuture<Void> write(Header next, Map<String, ByteBuffer> changes) {
+        boolean replaces = header != null && next != null;
+        List<Map<String, ByteBuffer>> writes = CutWrites.divide(
+                changes,
+                name -> !replaces
+                        || (CutRows.isPlainGroup(name, changes.get(name))
+                                && CutRows.isPlainGroup(name, rows.get(name))));
+        Header meanwhile = replaces ? next.withOffsetsOf(header) : null;
+        CompletableFuture<Void> written = CompletableFuture.completedFuture(null);
+        for (int i = 0; i < writes.size(); i++) {
+            Map<String, ByteBuffer> part = writes.get(i);
+            Header then = i == writes.size() - 1 ? next : meanwhile;
+            written = written.thenCompose(done -> writeAtomically(then, part));
+        }
+        return written;
+    }
+
+    private CompletableFuture<Void> writeAtomically(Header unsealed, Map<String, ByteBuffer> changes) {
+        Header next = unsealed == null ? null : unsealed.withChecksum(checksumAfter(changes));
         changes.put(CutRows.HEADER, next == null ? null : CutRows.bytes(next));
         return flow.on(mirror.failovers().write(mirror.name(), Table.CUT, changes))
                 .whenComplete((done, failure) -> {
@@ -403,7 +411,7 @@ final class StoredCut {
                     if (loaded) {
                         changes.forEach(this::put);
                         header = next;
-                        anyStored = next != null;
+                        anyStored = next != null || !rows.isEmpty();
                     }
                 });
     }

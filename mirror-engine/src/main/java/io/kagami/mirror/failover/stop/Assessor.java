@@ -2,6 +2,7 @@ package io.kagami.mirror.failover.stop;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.config.CutPolicy;
 import io.kagami.mirror.copy.lag.LagMemory;
 import io.kagami.mirror.copy.start.LeftOutRanges;
 import io.kagami.mirror.copy.start.core.StartOffsets;
@@ -41,6 +42,8 @@ import java.util.stream.Stream;
  */
 public final class Assessor {
     private static final long WARNING_MS = 2_000;
+    /** A forced failover that has not asked for the cut waits this long for the leaders to confirm it. */
+    private static final long FORCED_REVIEW_MS = 10_000;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -106,29 +109,48 @@ public final class Assessor {
                 found -> options.hasOffsetGap() && !found.admitted().isEmpty()
                         ? gaps.review(found.names(), options.offsetGap(), review -> then.apply(found.with(review)))
                         : then.apply(found);
-        Assessment first =
-                options.isConsistent() ? withUnaligned(topics, refusals, statuses) : Assessment.of(topics, refusals);
+        Assessment ordinary = Assessment.of(topics, refusals);
+        boolean triesCut = options.isConsistent() || (options.leavesModeOpen() && mirror.keepsCut());
+        Assessment first = triesCut ? withUnaligned(topics, refusals, statuses) : ordinary;
         if (options.drains() || first.admitted().isEmpty()) {
             return withGaps.apply(first).toCompletableFuture();
-        } else if (options.isConsistent()) {
-            return cuts.review(
-                    first.admitted(),
-                    options.isForced(),
-                    review -> withGaps.apply(atCut(first, review, statuses, options)));
+        } else if (!triesCut) {
+            return withoutCut(topics, ordinary, options).thenCompose(withGaps);
         }
-        return spends(topics, options)
-                .thenCompose(spent -> withGaps.apply(
-                        spent.map(cost -> options.isForced() ? first.warn(List.of(cost)) : first.refuse(cost))
-                                .orElse(first)));
+        return cuts.review(
+                first.admitted(),
+                options.isForced(),
+                options.isForced() && options.leavesModeOpen() ? FORCED_REVIEW_MS : -1,
+                review -> needsFlag(first.admitted(), review, statuses, options),
+                review -> {
+                    if (review.refusal() == null) {
+                        return withGaps.apply(first.with(review).warn(review.warnings()));
+                    } else if (options.isConsistent()) {
+                        return withGaps.apply(first.refuse(review.refusal()));
+                    }
+                    return withoutCut(
+                                    topics, ordinary.warn(cuts.unused(ordinary.admitted(), review.refusal())), options)
+                            .thenCompose(withGaps);
+                });
     }
 
-    /** A forced failover gets only a warning, for which it must not wait for a leader that hangs. */
-    private CompletableFuture<Optional<Notice>> spends(List<LocalTopic> topics, FailoverOptions options) {
+    /**
+     * An ordinary failover can cost other topics their cut. That refuses it only if the configs ask for the cut. Otherwise it gets a warning, for which
+     * it must not wait for a leader that hangs.
+     */
+    private CompletableFuture<Assessment> withoutCut(
+            List<LocalTopic> topics, Assessment assessment, FailoverOptions options) {
+        if (assessment.admitted().isEmpty()) {
+            return CompletableFuture.completedFuture(assessment);
+        }
+        boolean refuses = !options.isForced() && mirror.config().cutPolicy() == CutPolicy.ALWAYS;
         CompletableFuture<Optional<Notice>> cost = cuts.spends(topics);
-        if (options.isForced() && !cost.isDone()) {
+        if (!refuses && !cost.isDone()) {
             mirror.executor().after(WARNING_MS, () -> cost.complete(Optional.empty()));
         }
-        return cost;
+        return cost.thenApply(
+                spent -> spent.map(notice -> refuses ? assessment.refuse(notice) : assessment.warn(List.of(notice)))
+                        .orElse(assessment));
     }
 
     /** A topic that is being aligned would keep all others from their cut. The review shows whether its log still has all that the cut includes. */
@@ -143,17 +165,14 @@ public final class Assessor {
         return Assessment.of(topics, others).warn(TopicResults.naming(StatusCode.STOP_INCLUDES_UNALIGNED, unaligned));
     }
 
-    private Assessment atCut(
-            Assessment assessment, CutReview review, StatusSnapshot statuses, FailoverOptions options) {
-        return Optional.ofNullable(review.refusal())
-                .or(() ->
-                        options.hasStoredMode() ? needsFlag(assessment.admitted(), review, statuses) : Optional.empty())
-                .map(assessment::refuse)
-                .orElseGet(() -> assessment.with(review).warn(review.warnings()));
-    }
-
-    /** The cut goes on aging in an outage, but nothing is copied after the source's last response. */
-    private Optional<Notice> needsFlag(List<LocalTopic> topics, CutReview review, StatusSnapshot statuses) {
+    /**
+     * Only the flag discards many copied records. The cut goes on aging in an outage, but nothing is copied after the source's last response.
+     */
+    private Optional<Notice> needsFlag(
+            List<LocalTopic> topics, CutReview review, StatusSnapshot statuses, FailoverOptions options) {
+        if (options.isConsistent() && !options.hasStoredMode()) {
+            return Optional.empty();
+        }
         lags.observe(statuses);
         long silentMs = topics.stream()
                 .flatMap(topic -> mirror.partitionsOf(topic).stream())
@@ -175,7 +194,7 @@ public final class Assessor {
                 .thenCompose(assessment -> {
                     Map<String, Notice> stalls = options.drains() ? Map.of() : stalls(assessment.names(), statuses);
                     CompletableFuture<CoveredOffsets.Preview> offsets = options.drains()
-                                    || options.isConsistent()
+                                    || assessment.cut() != null
                                     || assessment.admitted().isEmpty()
                             ? CompletableFuture.completedFuture(CoveredOffsets.Preview.NONE)
                             : syncs.covered()
@@ -215,14 +234,14 @@ public final class Assessor {
      */
     List<Notice> differences(
             LocalTopic topic, StatusSnapshot statuses, Defects defects, boolean atCut, boolean sourceSilent) {
-        List<Notice> differences = new ArrayList<>(defects.differences(topic.name(), statuses));
+        List<Notice> differences = new ArrayList<>(cuts.differences(topic));
+        differences.addAll(defects.differences(topic.name(), statuses));
         StartOffsets starts = LeftOutRanges.of(mirror, topic, statuses.of(topic.name()));
         if (!starts.isEmpty()) {
             differences.add(StatusCode.RECORDS_LEFT_OUT.of(starts.summary(mirror.compacted(topic.name()))));
         }
         differences.addAll(notRestored(topic));
         notInPoint(topic, statuses).ifPresent(differences::add);
-        differences.addAll(cuts.differences(topic));
         for (Notice notice : syncs.differences(topic.name())) {
             if (!notice.is(StatusCode.OFFSETS_OUTDATED) && !notice.is(StatusCode.OFFSETS_NOT_SYNCED)) {
                 differences.add(notice);
@@ -287,7 +306,7 @@ public final class Assessor {
     /** The age of the oldest offsets that the topics' groups get in the stored failover; -1 if it is unknown, null if there is no topic or no group is selected. */
     public Long offsetsAgeMs(List<LocalTopic> topics) {
         FailoverChoice.Mode mode = mirror.config().failover().mode();
-        CutStatus cut = mode == FailoverChoice.Mode.CONSISTENT ? cuts.status() : null;
+        CutStatus cut = mode == null || mode == FailoverChoice.Mode.CONSISTENT ? cuts.status() : null;
         if (cut != null && cut.isProven()) {
             return offsetsAgeMs(
                     topics,

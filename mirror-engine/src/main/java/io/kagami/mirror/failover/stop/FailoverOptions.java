@@ -2,7 +2,9 @@ package io.kagami.mirror.failover.stop;
 
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.failover.core.FailoverChoice;
 import io.kagami.mirror.sync.moves.GroupsAtStop;
+import java.util.EnumSet;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -38,6 +40,17 @@ public record FailoverOptions(Set<Permit> permits, long offsetGap) {
 
     boolean isConsistent() {
         return permits.contains(Permit.CONSISTENT);
+    }
+
+    /** Whether neither a flag nor the mirror's configs name a mode. The failover then goes to the cut if there is one. */
+    boolean leavesModeOpen() {
+        return !drains() && FailoverChoice.Mode.in(permits).findAny().isEmpty();
+    }
+
+    FailoverOptions atCut() {
+        Set<Permit> all = EnumSet.of(Permit.CONSISTENT);
+        all.addAll(permits);
+        return new FailoverOptions(all, offsetGap);
     }
 
     boolean keepsLatestOffsets() {

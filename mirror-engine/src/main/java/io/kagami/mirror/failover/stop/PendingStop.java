@@ -43,7 +43,6 @@ final class PendingStop {
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final StopRequest request;
-    private final FailoverOptions options;
     private final Operation operation;
     /** Topics that have a result. */
     private final Set<String> settled = new HashSet<>();
@@ -51,6 +50,8 @@ final class PendingStop {
     private final Set<String> alreadyStopped = new TreeSet<>();
     /** The index of each topic's desired state when it was last admitted. */
     private final Map<String, Long> admittedIndexes = new HashMap<>();
+
+    private FailoverOptions options;
 
     /** @throws Refused if a pattern is invalid, or an exclusion only works as a glob */
     PendingStop(MirrorContext mirror, SourceCluster source, Operation operation) {
@@ -107,6 +108,18 @@ final class PendingStop {
 
     FailoverOptions options() {
         return options;
+    }
+
+    /** Settles a mode that was left open. A resumed operation finds its topics stopped, and continues with their mode. */
+    void chooseMode(Assessment assessment) {
+        boolean continuesAtCut = options.leavesModeOpen()
+                && assessment.admitted().isEmpty()
+                && alreadyStopped.stream()
+                        .flatMap(name -> mirror.cluster().topic(name).stream())
+                        .anyMatch(topic -> topic.role().lastStop().isConsistent());
+        if (assessment.cut() != null || continuesAtCut) {
+            options = options.atCut();
+        }
     }
 
     void refuse(String topic, Notice cause) {

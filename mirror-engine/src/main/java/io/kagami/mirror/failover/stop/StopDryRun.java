@@ -184,9 +184,12 @@ final class StopDryRun {
         view.metadata()
                 .map(SourceCluster::userTopics)
                 .ifPresentOrElse(this::reportUnmirrored, () -> stop.warnOfUnmirrored(missing));
-        return assessor.forecast(topics, statuses, stop.options()).thenCompose(forecast -> syncs.groupsAtStop()
-                .find(forecast.assessment().names(), stop.options().kind())
-                .thenAccept(findings -> finish(forecast, known, findings)));
+        return assessor.forecast(topics, statuses, stop.options()).thenCompose(forecast -> {
+            stop.chooseMode(forecast.assessment());
+            return syncs.groupsAtStop()
+                    .find(forecast.assessment().names(), stop.options().kind())
+                    .thenAccept(findings -> finish(forecast, known, findings));
+        });
     }
 
     private void finish(Assessor.Forecast forecast, StatusSnapshot statuses, GroupsAtStop.Findings findings) {
@@ -219,13 +222,15 @@ final class StopDryRun {
         stop.finish(assessment.names());
     }
 
-    /** An ordinary failover points to the cut, if the mirror has one. */
+    /** A failover that has chosen another mode points to the cut, if the mirror has one. */
     private Optional<Notice> cutWarning(Assessment assessment) {
         if (assessment.cut() != null) {
             return assessment.cut().counted() ? Optional.of(StatusCode.CUT_COUNTED.of()) : Optional.empty();
         }
         return Optional.ofNullable(
-                        stop.options().drains() || assessment.admitted().isEmpty()
+                        stop.options().drains()
+                                        || stop.options().leavesModeOpen()
+                                        || assessment.admitted().isEmpty()
                                 ? null
                                 : assessor.cuts().status())
                 .filter(CutStatus::isProven)

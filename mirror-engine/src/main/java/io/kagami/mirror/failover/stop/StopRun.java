@@ -206,6 +206,7 @@ final class StopRun implements Steps<StopState> {
     }
 
     private CompletionStage<Void> failOver(Assessment assessment) {
+        stop.chooseMode(assessment);
         FailoverOptions options = stop.options();
         Assessor assessor = shared.assessor();
         assessment.refusals().forEach(stop::refuse);
@@ -213,7 +214,7 @@ final class StopRun implements Steps<StopState> {
         CompletionStage<Void> chosen = options.isConsistent()
                 ? CompletableFuture.completedFuture(null)
                 : assessor.cuts()
-                        .onForced(options.isForced() ? stop.alreadyStopped() : List.of())
+                        .onForced(options.isForced() && !options.leavesModeOpen() ? stop.alreadyStopped() : List.of())
                         .thenCompose(abandoned -> shared.syncs()
                                 .covered()
                                 .choose(

@@ -3,6 +3,7 @@ package io.kagami.mirror.cut.coordinator;
 import static io.kagami.mirror.MirrorFixture.MIRRORED;
 import static io.kagami.mirror.MirrorFixture.PARTITION;
 import static io.kagami.mirror.MirrorFixture.TOPIC_ID;
+import static io.kagami.mirror.ports.InternalRecords.OFFSETS_TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.MirrorFixture;
@@ -25,6 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
@@ -45,7 +47,7 @@ class CutKeeperTest {
 
     @BeforeEach
     void start() {
-        fixture.client.topics.keySet().retainAll(Set.of("t"));
+        fixture.client.putTopic(OFFSETS_TOPIC, Uuid.ZERO_UUID, 0, Errors.TOPIC_AUTHORIZATION_FAILED);
         storeCut(5);
     }
 
@@ -132,7 +134,7 @@ class CutKeeperTest {
         node.assertObstacle(StatusCode.CUT_NEEDS_UPGRADE);
         fixture.missingFeatures.clear();
         node.run(1_000);
-        node.assertObstacle(StatusCode.CUT_TOPIC_HIDDEN);
+        node.assertObstacle(StatusCode.CUT_DENIED);
         assertThat(keeper.isGone("t")).isFalse();
         assertThat(stored.topics()).containsOnlyKeys("t");
     }

@@ -25,6 +25,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -234,6 +237,58 @@ class StoredCutTest {
         assertThat(successor.partition(PARTITION)).isEmpty();
         assertThat(await(successor.delete(() -> true))).isTrue();
         assertThat(store.rows).isEmpty();
+    }
+
+    /** About 12 MiB of rows. */
+    private static GroupOffsets[] manyGroups(long offset) {
+        return Stream.concat(
+                        IntStream.range(0, 3_000)
+                                .mapToObj(number -> new GroupOffsets(
+                                        "plain-" + number,
+                                        "t",
+                                        false,
+                                        Map.of(0, GroupPosition.consumer(offset, -1, "x".repeat(4_000))))),
+                        Stream.of(group("streams", offset)))
+                .toArray(GroupOffsets[]::new);
+    }
+
+    private static Set<Long> offsetsOf(StoredCut cut, boolean transactional) {
+        return cut.groups().stream()
+                .filter(group -> group.transactional() == transactional)
+                .map(group -> group.offsets().get(0).offset())
+                .collect(Collectors.toSet());
+    }
+
+    @Test
+    void aLargeFirstCutExistsOnlyOnceAllOfItIsWritten() {
+        store.writesLeft = 2;
+        assertThatThrownBy(() -> replace(true, 10, manyGroups(1))).hasCauseInstanceOf(IllegalStateException.class);
+        assertThat(loaded().header()).isEmpty();
+
+        store.writesLeft = Integer.MAX_VALUE;
+        assertThat(replace(true, 10, manyGroups(1))).isTrue();
+        assertThat(loaded().groups()).hasSize(3_001);
+        assertThat(await(stored.delete(() -> true))).isTrue();
+        assertThat(store.rows).isEmpty();
+    }
+
+    @Test
+    void aCrashInALargeChangeLeavesOnlyPlainGroupsBehindTheCut() {
+        replace(true, 10, manyGroups(1));
+        loop.run(3_000);
+        store.writesLeft = 1;
+        assertThatThrownBy(() -> replace(false, 20, manyGroups(2))).hasCauseInstanceOf(IllegalStateException.class);
+
+        StoredCut successor = loaded();
+        assertThat(endOf(successor)).isEqualTo(20);
+        assertThat(offsetsOf(successor, true)).containsExactly(2L);
+        assertThat(offsetsOf(successor, false)).containsExactlyInAnyOrder(1L, 2L);
+        assertThat(successor.header().orElseThrow().plainLagMs()).isEqualTo(3_000);
+
+        store.writesLeft = Integer.MAX_VALUE;
+        replace(true, 20, manyGroups(2));
+        assertThat(offsetsOf(loaded(), false)).containsExactly(2L);
+        assertThat(loaded().header().orElseThrow().plainLagMs()).isZero();
     }
 
     @Test

@@ -1,0 +1,226 @@
+package io.kagami.sim.mirror;
+
+import static io.kagami.sim.mirror.MirrorWorld.simulate;
+import static io.kagami.sim.mirror.Operator.ok;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.status.CutStatus;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.source.Target;
+import io.kagami.sim.source.TransactionalId;
+import io.kagami.sim.source.Transactions;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The cut of a mirror that stores no failover mode. Transfers write to debits and credits, and clicks has no transactions. */
+class DefaultCutTest {
+    private static final List<String> TOPICS = List.of("debits", "credits", "clicks");
+
+    private MirrorWorld world;
+    private TransactionalId bank;
+
+    private void scenario(int nodes, Runnable steps) {
+        simulate(1, nodes, Map.of(), simulated -> {
+            world = simulated;
+            new Target(world.source);
+            TOPICS.forEach(topic -> world.source.create(topic, 1));
+            bank = new Transactions(world.source).register("bank", 7_000, 0, 2);
+            bank.initialize();
+            world.configs.put("topics.include", String.join(",", TOPICS));
+            steps.run();
+        });
+    }
+
+    private void startWithTransfer() {
+        world.startMirror();
+        transfer();
+        world.run(5_000);
+    }
+
+    private void transfer() {
+        bank.begin();
+        for (String topic : List.of("debits", "credits")) {
+            bank.send(
+                    new TopicPartition(topic, 0),
+                    world.source.log(topic, 0),
+                    new SimpleRecord(world.nowMs(), new byte[8]));
+        }
+        bank.end(true);
+        bank.awaitCompletion();
+    }
+
+    /** Kagami gets the debit of this transfer, but never its credit. */
+    private void halfTransfer() {
+        world.source.log("credits", 0).delayMs = Integer.MAX_VALUE;
+        transfer();
+        world.run(2_000);
+    }
+
+    private CutStatus cut() {
+        return world.operator.describe().health().cut();
+    }
+
+    private List<Notice> errors(String topics) {
+        return world.operator.check(topics).findings().stream()
+                .filter(finding -> finding.severity() == Severity.ERROR)
+                .map(finding -> finding.notice())
+                .toList();
+    }
+
+    private static void assertCause(List<Notice> notices, StatusCode code, StatusCode cause) {
+        assertThat(notices)
+                .filteredOn(notice -> notice.is(code))
+                .singleElement()
+                .satisfies(notice -> assertThat(notice.values()).containsEntry(Notice.CAUSE, cause.name()));
+    }
+
+    private boolean saysTorn(String topic) {
+        return Stops.receipt(world, topic).differenceCodes().stream()
+                .anyMatch(difference -> difference.code().equals(StatusCode.CUT_NOT_USED.name()));
+    }
+
+    @Test
+    void aMirrorWithoutTransactionsKeepsNoCutAndNeedsNoRights() {
+        scenario(1, () -> {
+            world.source.hidden.put(Transactions.STATES, Errors.TOPIC_AUTHORIZATION_FAILED);
+            world.startMirror();
+            world.source.log("debits", 0).appendBatch(3, 8);
+            world.run(5_000);
+            assertThat(cut()).isNull();
+            assertThat(errors("all")).isEmpty();
+            assertThat(ok(world.operator.stop("all")).notices())
+                    .noneMatch(notice -> notice.is(StatusCode.CUT_NOT_USED));
+            assertThat(saysTorn("debits")).isFalse();
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, ''", "3, ''", "1, ' --force'"})
+    void thePlainFailoverDropsHalfATransferAlsoAfterACrash(int nodes, String flags) {
+        scenario(nodes, () -> {
+            startWithTransfer();
+            assertThat(errors("all")).isEmpty();
+            halfTransfer();
+            world.source.stopAll();
+            world.crash(false);
+            world.run(20_000);
+
+            Operator.CliResult result =
+                    world.operator.cli(("mirrors failover m --topics all --yes" + flags).split(" "));
+            assertThat(result.exitCode()).as("%s", result).isZero();
+            assertThat(TOPICS).allMatch(topic -> Stops.receipt(world, topic).cut() != null && !saysTorn(topic));
+            Receipt.Truncated dropped =
+                    Stops.receipt(world, "debits").partitions().get(0).truncated();
+            assertThat(dropped).isNotNull();
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"failover.mode, covered", "failover.mode, latest", "failover.consistent, false"})
+    void aDeniedCutFailsTheCheckUntilTheOperatorHasChosen(String key, String value) {
+        scenario(1, () -> {
+            world.source.hidden.put(Transactions.STATES, Errors.TOPIC_AUTHORIZATION_FAILED);
+            startWithTransfer();
+            assertCause(errors("all"), StatusCode.CUT_ABSENT, StatusCode.CUT_DENIED);
+            ok(world.operator.alter(key, value));
+            assertThat(errors("all")).isEmpty();
+            assertThat(cut()).isNull();
+        });
+    }
+
+    @Test
+    void withoutACutTheFailoverRunsAndSaysSoFirst() {
+        scenario(1, () -> {
+            world.source.hidden.put(Transactions.STATES, Errors.TOPIC_AUTHORIZATION_FAILED);
+            startWithTransfer();
+            world.source.stopAll();
+            assertCause(
+                    ok(world.operator.stop("all", Permit.DRY_RUN)).notices(),
+                    StatusCode.CUT_NOT_USED,
+                    StatusCode.CUT_DENIED);
+
+            assertCause(ok(world.operator.stop("all")).notices(), StatusCode.CUT_NOT_USED, StatusCode.CUT_DENIED);
+            assertThat(TOPICS).allMatch(topic -> world.writable(topic, 0) && saysTorn(topic));
+        });
+    }
+
+    @Test
+    void aCutThatWouldDiscardMuchIsNotUsed() {
+        scenario(1, () -> {
+            startWithTransfer();
+            halfTransfer();
+            world.run(65_000);
+            transfer();
+            world.run(2_000);
+            world.source.stopAll();
+
+            assertCause(
+                    ok(world.operator.stop("all")).notices(), StatusCode.CUT_NOT_USED, StatusCode.CUT_DISCARDS_MUCH);
+            assertThat(Stops.receipt(world, "debits").partitions().get(0).truncated())
+                    .isNull();
+            assertThat(saysTorn("debits")).isTrue();
+        });
+    }
+
+    @Test
+    void aFailoverOfSomeTopicsIsNeverRefusedForTheCut() {
+        scenario(1, () -> {
+            startWithTransfer();
+            transfer();
+            world.run(3_000);
+            ok(world.operator.stop("clicks", Permit.COVERED_OFFSETS));
+            assertThat(saysTorn("clicks")).isFalse();
+
+            MirrorResponse response = ok(world.operator.stop("debits"));
+            assertCause(response.notices(), StatusCode.CUT_NOT_USED, StatusCode.CUT_NEEDS_TOPICS);
+            assertThat(TargetWorld.codes(response.notices())).contains(StatusCode.CUT_WOULD_BE_SPENT);
+            assertThat(saysTorn("debits")).isTrue();
+        });
+    }
+
+    @Test
+    void aDrainTearsNothing() {
+        scenario(1, () -> {
+            startWithTransfer();
+            ok(world.operator.drain("all", 60_000));
+            assertThat(TOPICS).noneMatch(this::saysTorn);
+        });
+    }
+
+    /** A cluster that was filled by a move has transactions in its logs before it has a coordinator. */
+    @ParameterizedTest
+    @ValueSource(strings = {Transactions.OFFSETS, Transactions.STATES})
+    void anInternalTopicThatDoesNotExistYetCountsAsEmptyUntilItIsUsed(String internal) {
+        scenario(1, () -> {
+            transfer();
+            world.source.hidden.put(internal, Errors.UNKNOWN_TOPIC_OR_PARTITION);
+            world.startMirror();
+            world.run(5_000);
+            assertThat(errors("all")).isEmpty();
+
+            if (internal.equals(Transactions.STATES)) {
+                transfer();
+            } else {
+                world.source.groups.commit("reader", "debits", 0, 1, -1);
+            }
+            world.run(80_000);
+            assertCause(errors("all"), StatusCode.CUT_ABSENT, StatusCode.CUT_TOPIC_HIDDEN);
+
+            world.source.hidden.clear();
+            world.run(15_000);
+            assertThat(errors("all")).isEmpty();
+        });
+    }
+}
