@@ -14,11 +14,12 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 
-/** The value of acls.include or acls.exclude: rules of the form {@code type;name;operation;permission;principal}, separated by {@code ||}. */
+/** The value of acls.include or acls.exclude: rules of the form {@code type;name;operation;permission;principal;host}, separated by {@code ||}. */
 public final class AclRules {
-    private static final String SYNTAX = "resourceType;resourceName;operation;permissionType;principal";
+    private static final String SYNTAX = "resourceType;resourceName;operation;permissionType;principal;host";
     private static final int NAME = 1;
     private static final int PRINCIPAL = 4;
+    private static final int HOST = 5;
     private static final Set<String> WILDCARDS = Set.of("", "*", ".*");
 
     /** The conditions of each rule. A wildcard field has none. */
@@ -38,11 +39,11 @@ public final class AclRules {
                 .toList());
     }
 
-    /** The names and principals of the rules. */
+    /** The names, principals and hosts of the rules. */
     public static List<String> patterns(String text) {
         return Stream.of(text.split("\\|\\|"))
                 .map(rule -> rule.split(";"))
-                .flatMap(fields -> Stream.of(NAME, PRINCIPAL)
+                .flatMap(fields -> Stream.of(NAME, PRINCIPAL, HOST)
                         .filter(i -> i < fields.length)
                         .map(i -> fields[i].strip()))
                 .filter(field -> !WILDCARDS.contains(field))
@@ -54,7 +55,7 @@ public final class AclRules {
         List<Predicate<Acl>> conditions = new ArrayList<>();
         for (int i = 0; i < fields.length; i++) {
             String field = fields[i].strip();
-            if (!WILDCARDS.contains(field)) {
+            if (!matchesEverything(i, field)) {
                 conditions.add(
                         switch (i) {
                             case 0 ->
@@ -72,6 +73,7 @@ public final class AclRules {
                                         EnumSet.of(AclPermissionType.ALLOW, AclPermissionType.DENY),
                                         Acl::permission);
                             case PRINCIPAL -> principal(field);
+                            case HOST -> pattern(field, Acl::host);
                             default ->
                                 throw new IllegalArgumentException("has a rule with too many fields; write " + SYNTAX
                                         + " and separate rules with ||");
@@ -79,6 +81,11 @@ public final class AclRules {
             }
         }
         return conditions;
+    }
+
+    /** A resource can be named ANY, so that word is a wildcard only among constants. */
+    private static boolean matchesEverything(int position, String field) {
+        return WILDCARDS.contains(field) || (position != NAME && position < PRINCIPAL && field.equalsIgnoreCase("ANY"));
     }
 
     private static <E extends Enum<E>> Predicate<Acl> constant(String field, Set<E> choices, Function<Acl, E> value) {

@@ -34,6 +34,11 @@ class AclRulesTest {
         "GROUP || *;*;Read;ALLOW;User:a.*,true",
         ";;WRITE,false",
         "*;*;*;*;User:*,false",
+        "ANY;t0;any;Any,true",
+        "ANY;ANY,false",
+        "ANY;;WRITE;ANY,false",
+        "TOPIC;t0;READ;ALLOW;User:alice;[*],true",
+        ";;;;;10[.].*,false",
         "'',false"
     })
     void rulesSelectByField(String rules, boolean matches) {
@@ -41,7 +46,13 @@ class AclRulesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"orders", "TOPIC,GROUP", "TOPIC;(", "*;*;*;*;alice", "*;*;*;*;*;host"})
+    @CsvSource({"ANY,true", "ANY;.*;ANY;ANY;;.*,true", "ANY;;;;;10.0.0.1,false"})
+    void onlyARuleWithoutConditionsTurnsTheSyncOff(String rules, boolean all) {
+        assertThat(AclRules.parse(rules).matchesAll()).isEqualTo(all);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"orders", "TOPIC,GROUP", "TOPIC;(", "*;*;*;*;alice", "*;*;*;*;*;(", "*;*;*;*;*;*;seventh"})
     void aMalformedRuleIsRefused(String rules) {
         assertThatThrownBy(() -> MirrorConfig.parse(Map.of("bootstrap.servers", "a:1", "acls.include", rules)))
                 .hasMessageContaining("acls.include");
