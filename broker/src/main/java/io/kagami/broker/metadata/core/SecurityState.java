@@ -4,6 +4,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /** The ACLs, SCRAM credentials and client quotas in the metadata log. Immutable. */
 public final class SecurityState {
@@ -50,6 +53,19 @@ public final class SecurityState {
         return Optional.ofNullable(imports.origins().get(user))
                 .filter(origin -> origin.standing() == UserImports.Standing.CURRENT)
                 .map(origin -> imports.source(origin.source()));
+    }
+
+    /** Tells whether a user was imported from one of these sources, and has since been deleted by an import or an operator. */
+    public Predicate<String> deletedUsers(Set<String> sources) {
+        Set<Long> retired = sources.stream()
+                .flatMap(source -> imports.retired(source).stream())
+                .collect(Collectors.toSet());
+        return user -> {
+            UserImports.Origin origin = imports.origins().get(user);
+            return !credentials.containsKey(user)
+                    && (retired.contains(UserImports.deletionOf(user))
+                            || (origin != null && sources.contains(origin.source())));
+        };
     }
 
     public long fingerprint(String user) {

@@ -67,6 +67,11 @@ public final class UserImports {
         return history(source).retired();
     }
 
+    /** Among the {@link #retired} fingerprints, it says that an import has deleted the user. It is part of the format. */
+    public static long deletionOf(String user) {
+        return fingerprint(user, List.of("deleted"));
+    }
+
     private History history(String name) {
         return histories.getOrDefault(name, new History(new UserSource(name, 0, -1, 0), List.of()));
     }

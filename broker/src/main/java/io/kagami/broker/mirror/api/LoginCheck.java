@@ -148,6 +148,7 @@ public record LoginCheck(Cluster cluster, NodeCalls calls, Coordinators coordina
                 .map(BrokerImage::id)
                 .filter(id -> offers.stream().noneMatch(offer -> offer.method().node() == id))
                 .toList();
-        return new LoginReview.Destination(offers, silent, agesMs, former, foreign, otherClusters);
+        return new LoginReview.Destination(
+                offers, silent, agesMs, former, foreign, otherClusters, security.deletedUsers(ofSource));
     }
 }

@@ -91,7 +91,11 @@ public final class ImportPlan {
             mark(user, Standing.LEFT_OVER);
             return skipped ? Outcome.SKIPPED_RESERVED : Outcome.LEFT_OVER;
         }
-        store(user, wanted, fingerprints(user, credentials(user), wanted));
+        List<Long> replaced = new ArrayList<>(fingerprints(user, credentials(user), wanted));
+        if (wanted.isEmpty()) {
+            replaced.add(UserImports.deletionOf(user));
+        }
+        store(user, wanted, replaced);
         if (wanted.isEmpty()) {
             deletions++;
             return Outcome.DELETED;

@@ -49,6 +49,7 @@ public final class LoginReview {
      * @param formerUsers those that are known to have come from this source
      * @param foreignUsers those that are imported for another source
      * @param otherClusters by user, the ID of the other cluster that its credentials are known to have come from
+     * @param deletedUsers those that were imported from this source, and no longer exist here
      */
     public record Destination(
             List<LoginOffer> offers,
@@ -56,7 +57,8 @@ public final class LoginReview {
             Map<String, Long> importAgesMs,
             Set<String> formerUsers,
             Set<String> foreignUsers,
-            Map<String, String> otherClusters) {}
+            Map<String, String> otherClusters,
+            Predicate<String> deletedUsers) {}
 
     private final SourceLogins source;
     private final Destination destination;
@@ -182,7 +184,15 @@ public final class LoginReview {
     /** False if a listing that is unknown could show that the user has no right, or no way to log in, on the source either. */
     private boolean isKnownApplication(String user) {
         return source.grantees() != null
+                && !isDeletedOnBothSides(user)
                 && (!methods.isEmpty() || users.containsKey(user) || mayUse(user, source.ownMethod()));
+    }
+
+    /** The source hides its PLAIN users, so it may still have one of that name. More likely, only the ACL is left. */
+    private boolean isDeletedOnBothSides(String user) {
+        return source.users() != null
+                && !users.containsKey(user)
+                && destination.deletedUsers().test(user);
     }
 
     private boolean hasRights(String principal) {

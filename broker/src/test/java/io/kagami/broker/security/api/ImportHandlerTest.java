@@ -162,6 +162,19 @@ class ImportHandlerTest {
     }
 
     @Test
+    void deletedUsersAreRememberedForTheirSource() {
+        run("kept:1 pruned:1 removed:1");
+        run("kept:2 removed:1", "prune");
+        setLocally("removed", null);
+
+        List<String> users = List.of("kept", "pruned", "removed", "unknown");
+        assertThat(users.stream().filter(state().deletedUsers(Set.of(source)))).containsExactly("pruned", "removed");
+        assertThat(users).noneMatch(state().deletedUsers(Set.of("other")));
+        assertThat(run("kept:2 pruned:2")).contains("pruned CREATED");
+        assertThat(state().deletedUsers(Set.of(source))).rejects("pruned");
+    }
+
+    @Test
     void usersFollowTheirSourceAndARepeatChangesOnlyTheAge() throws IOException {
         assertThat(run("a:1", "dry")).containsExactly("a CREATED");
         assertThat(state().credentials()).isEmpty();

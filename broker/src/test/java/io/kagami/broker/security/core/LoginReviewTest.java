@@ -36,6 +36,7 @@ class LoginReviewTest {
     private Map<String, Long> importAges = Map.of("app", 1_000L);
     private Map<String, String> otherClusters = Map.of();
     private List<String> excluded = List.of();
+    private Set<String> deleted = Set.of();
 
     private SourceLogins.Denied denied;
 
@@ -77,7 +78,8 @@ class LoginReviewTest {
                         false,
                         List.of(),
                         denied),
-                new LoginReview.Destination(offers, silent, importAges, Set.of(), Set.of(), otherClusters),
+                new LoginReview.Destination(
+                        offers, silent, importAges, Set.of(), Set.of(), otherClusters, deleted::contains),
                 TopicSelector.of(excluded, List.of()));
     }
 
@@ -207,6 +209,18 @@ class LoginReviewTest {
         users = Map.of("app", List.of(SCRAM, "SCRAM-SHA-256"));
         methods = null;
         assertLogin(State.UNPROVEN, StatusCode.LOGIN_UNPROVEN);
+    }
+
+    @Test
+    void aUserThatBothClustersHaveDeletedIsNotTakenForALockedOutPlainUser() {
+        methods = listener(1, "SASL_SSL", "sasl.enabled.mechanisms=" + SCRAM + ",PLAIN");
+        offers = offers(Set.of(), methods);
+        deleted = Set.of("app");
+        assertLogin(State.LOCKED_OUT, StatusCode.MISSING_CREDENTIALS);
+        users = Map.of();
+        assertLogin(State.UNPROVEN, StatusCode.LOGIN_IMPOSSIBLE);
+        deleted = Set.of();
+        assertLogin(State.LOCKED_OUT, StatusCode.LOGIN_IMPOSSIBLE);
     }
 
     @Test
