@@ -10,8 +10,9 @@ import io.kagami.broker.config.MetricsConfig;
 import io.kagami.broker.config.StatusPageAccess;
 import io.kagami.broker.metadata.RaftCluster;
 import io.kagami.broker.metadata.core.Brokers;
+import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.ClusterRules;
-import io.kagami.broker.metadata.core.SecurityState;
+import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.metadata.core.TopicRecord.LeaderEpochRaised;
 import io.kagami.broker.metadata.core.TopicRecord.LeaderEpochsRaised;
 import io.kagami.broker.mirror.BrokerMirrors;
@@ -189,8 +190,7 @@ public final class Broker implements AutoCloseable {
                         config.cluster().replicaLagMaxMs(),
                         fatal));
         diskWatch.bindTo(registry);
-        security =
-                started.add("security", new BrokerSecurity(config, this::securityState, scramUsers, clock, registry));
+        security = started.add("security", new BrokerSecurity(config, this::currentImage, scramUsers, clock, registry));
         started.add("JVM meters", exposition);
         listen();
         health.notReady("opening the metadata in " + config.metadataDir());
@@ -448,8 +448,8 @@ public final class Broker implements AutoCloseable {
         server.expectBrokers(network::expectsPeers);
     }
 
-    private SecurityState securityState() {
-        return cluster == null ? SecurityState.EMPTY : cluster.image().security();
+    private ClusterImage currentImage() {
+        return cluster == null ? ClusterState.EMPTY : cluster.image();
     }
 
     private Clocks clocks() {

@@ -82,7 +82,7 @@ class ForwardCommandsTest {
 
     @Test
     void thePlanOfThousandsOfTopicsIsShortAndKeepsItsWarning() {
-        Notice warning = StatusCode.FORWARD_UNPROTECTED.of();
+        Notice warning = StatusCode.FORWARD_IN_USE.of(7);
         respond(
                 PrivateApi.FORWARD_MIRROR_TOPICS,
                 IntStream.range(0, 3000)

@@ -9,7 +9,9 @@ import io.kagami.protocol.security.LoginPlugins;
 import io.kagami.protocol.security.SecurityKeys;
 import io.kagami.protocol.security.ServerTls;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -17,6 +19,8 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+import org.apache.kafka.common.security.plain.PlainLoginModule;
 
 /** The settings that secure the broker itself. None of them changes while it runs. */
 public record SecurityConfig(
@@ -88,6 +92,36 @@ public record SecurityConfig(
                 .findFirst()
                 .map(listener -> listener.peerLogin(ListenerKey.INTER_BROKER_MECHANISM, openListeners))
                 .orElse(ClientSecurity.PLAINTEXT);
+    }
+
+    public boolean offersLogins() {
+        return listeners.stream().anyMatch(ListenerSecurityConfig::authenticates);
+    }
+
+    /**
+     * The lines to append to the server file so that every listener requires a login; empty if all do. Nodes log in to each other with the first
+     * mechanism, and the controller listener cannot use SCRAM, so the user has a PLAIN password.
+     */
+    public List<String> linesForLogins(String user) {
+        List<String> protocols = new ArrayList<>();
+        List<String> lines = new ArrayList<>();
+        for (ListenerSecurityConfig listener :
+                Stream.concat(listeners.stream(), controller.stream()).toList()) {
+            SecurityProtocol protocol = listener.protocol();
+            if (!listener.authenticates()) {
+                protocol = listener.usesTls() ? SecurityProtocol.SASL_SSL : SecurityProtocol.SASL_PLAINTEXT;
+                String prefix = "listener.name." + listener.name().toLowerCase(Locale.ROOT);
+                lines.add(prefix + ".sasl.enabled.mechanisms=PLAIN"
+                        + (listeners.contains(listener) ? ",SCRAM-SHA-256,SCRAM-SHA-512" : ""));
+                lines.add(prefix + ".plain.sasl.jaas.config=" + PlainLoginModule.class.getName()
+                        + " required username=\"" + user + "\" password=\"SECRET\" user_" + user + "=\"SECRET\";");
+            }
+            protocols.add(listener.name() + ":" + protocol);
+        }
+        if (!lines.isEmpty()) {
+            lines.add(0, BrokerKey.SECURITY_MAP.key() + "=" + String.join(",", protocols));
+        }
+        return lines;
     }
 
     private static Set<String> superUsers(String list) {

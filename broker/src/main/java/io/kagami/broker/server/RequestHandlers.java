@@ -219,7 +219,7 @@ public final class RequestHandlers {
                 partitions,
                 () -> node.live().now().topicDefaults(),
                 config.replicationFactor(),
-                new MirrorAclsPort(securityWriter, security.authorizer()),
+                new MirrorAclsPort(securityWriter, config.security()),
                 new QuotasPort(securityWriter),
                 metadataOptions);
         NodeCheck nodes = nodeCheck(calls, groups);

@@ -229,7 +229,8 @@ public final class Demo implements AutoCloseable {
         steps.begin("Mirroring " + Numbers.of(topics.size(), "topic"));
         try (Wire wire = connect(kagami.bootstrap())) {
             MirrorRun run = new MirrorRun(wire, MIRROR, screen, steps);
-            run.start(source, plan.security(), Map.of());
+            // The demo's broker listens on loopback and has no authorizer.
+            run.start(source, plan.security(), Map.of("acls.exclude", "*"));
             int partitions = partitions(source, topics);
             try {
                 run.untilCaughtUp(topics.size(), partitions, () -> true);

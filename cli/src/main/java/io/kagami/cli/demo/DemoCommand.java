@@ -44,7 +44,8 @@ public final class DemoCommand implements Callable<Integer> {
     @Option(
             names = "--source",
             paramLabel = "HOST:PORT",
-            description = "Use your own cluster as the source. The demo only reads from it.")
+            description = "Use your own cluster as the source. The demo only reads from it. "
+                    + "While it runs, every user of this machine can read the copies.")
     private String source;
 
     @Option(

@@ -97,6 +97,9 @@ record CatchUpRow(String codec, int partitions, Variant variant) implements Row 
             long bytes = Directories.logBytes(lab.source().dataOf(1), topic, partitions);
             String prefix = system.equals(Systems.PREFIXED) ? "eu." : "";
             Map<String, String> config = new HashMap<>(lab.sourceClient(variant == Variant.SASL_SSL));
+            if (variant == Variant.SASL_SSL) {
+                config.put("acls.exclude", "*");
+            }
             if (!prefix.isEmpty()) {
                 config.put("topics.prefix", prefix);
             }

@@ -80,6 +80,7 @@ class RoundTripIT {
             ClientProperties connection = kafka.endpoint("SCRAM")
                     .with("ssl.truststore.type", "PEM")
                     .with("ssl.truststore.certificates", kafka.ca().root().certificatePem())
+                    .with("acls.exclude", "*")
                     .with(kafka.setPassword("SCRAM-SHA-512", "kagami", "secret"));
             allow(kafka, "TOPIC", TOPICS, "READ", "DESCRIBE_CONFIGS");
             allow(kafka, "GROUP", Applications.GROUPS, "READ");
@@ -88,6 +89,8 @@ class RoundTripIT {
                     Base64.getEncoder().encodeToString(new byte[32]));
             Map<String, String> config = new HashMap<>(Pushes.KAGAMI_CONFIG);
             config.put("mirror.secrets.key.file", key.toString());
+            config.put("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+            config.put("super.users", "User:ANONYMOUS");
             try (KagamiCluster kagami = KagamiCluster.start("round-trip-secured", 3, config);
                     Pushes home =
                             new Pushes("home", kagami.node(1).bootstrap(), kafka.plaintext(), TOPICS, connection)) {

@@ -194,6 +194,7 @@ class OAuthSessionsIT {
                     "m",
                     "127.0.0.1:" + FREQUENT,
                     "topics.include=orders",
+                    "acls.exclude=*",
                     "security.protocol=SASL_PLAINTEXT",
                     "sasl.mechanism=OAUTHBEARER",
                     "sasl.oauthbearer.token.endpoint.url=" + frequent.tokenUrl(),

@@ -52,7 +52,14 @@ class SecuredSourceGuideIT {
         source = new SecuredKafka("guide", "3.9.1");
         source.scramListener("SASL_SSL");
         source.start();
-        kagami = new AuditedKagami("guide", source, Map.of());
+        kagami = new AuditedKagami(
+                "guide",
+                source,
+                Map.of(
+                        "authorizer.class.name",
+                        "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                        "super.users",
+                        "User:ANONYMOUS"));
         dir = TestDirs.fresh("guide");
         Files.writeString(dir.resolve("ca.pem"), source.ca().root().certificatePem());
         Files.move(source.scramClient("SASL_SSL", "admin").write(dir), dir.resolve("admin.properties"));

@@ -298,7 +298,10 @@ class SecuredSourceIT {
 
         assertThat(cli("topics", "--list", "--command-config", file(text)).ok().out())
                 .contains(name);
-        kagami.run("mirrors --create --mirror " + name, "--mirror-config", file(text + "topics.include=" + name))
+        kagami.run(
+                        "mirrors --create --mirror " + name,
+                        "--mirror-config",
+                        file(text + "acls.exclude=*\ntopics.include=" + name))
                 .ok();
         kagami.run(
                         "configs --alter --entity-type cluster-mirrors --entity-name " + name,
@@ -351,7 +354,7 @@ class SecuredSourceIT {
         String original = new ClientProperties(configs).write(source.dir()).toString();
         String printed = kagami.run("mirrors --plan --mirror mm2", "--mirror-config", original)
                 .out();
-        kagami.run("mirrors --create --mirror mm2", "--mirror-config", file(printed))
+        kagami.run("mirrors --create --mirror mm2", "--mirror-config", file(printed + "\nacls.exclude=*"))
                 .ok();
         kagami.assertMirrors("mm2");
     }

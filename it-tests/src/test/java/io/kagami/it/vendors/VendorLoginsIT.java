@@ -169,7 +169,10 @@ class VendorLoginsIT {
                 try (VendorProxy proxy = new VendorProxy(source.bootstrap(), Profile.KAFKA);
                         Operator operator = new Operator(kagami)) {
                     proxy.admit(service.getValue(), Duration.ZERO);
-                    createMirror(kagami, name, clientFile(service.getKey(), proxy, "topics.include=" + name));
+                    createMirror(
+                            kagami,
+                            name,
+                            clientFile(service.getKey(), proxy, "topics.include=" + name, "acls.exclude=*"));
                     Eventually.mirrored(PATIENCE, source.bootstrap(), kagami.bootstrap(), List.of(name));
                     assertThat(proxy.logins()).as(name).isNotEmpty().allMatch(service.getValue());
                     operator.done(PrivateApi.STOP_MIRROR_TOPICS, name, name);
@@ -204,7 +207,10 @@ class VendorLoginsIT {
                 KagamiProcess kagami = kagamiFor(List.of(IAM))) {
             proxy.admit(VendorLoginsIT::hasRole, Duration.ofSeconds(3));
             kagami.start();
-            createMirror(kagami, "m", clientFile(IAM, proxy, "topics.include=orders", "groups.sync.interval.ms=1000"));
+            createMirror(
+                    kagami,
+                    "m",
+                    clientFile(IAM, proxy, "topics.include=orders", "groups.sync.interval.ms=1000", "acls.exclude=*"));
             commitAndAwaitSync(kagami, 3);
             int logins = proxy.logins().size();
             cloud.stopSts();

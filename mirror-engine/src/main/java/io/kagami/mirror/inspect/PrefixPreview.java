@@ -75,7 +75,7 @@ record PrefixPreview(MirrorContext mirror, List<String> topics) {
         if (!local.hasAuthorizer()) {
             return topics;
         }
-        DestinationAcls acls = local.snapshot();
+        DestinationAcls acls = local.snapshot().seenBy(mirror.name());
         return SourceLogins.openTopics(acls.owners().keySet(), topics, acls.allowIfNoAcl());
     }
 

@@ -420,7 +420,13 @@ public final class Syncs {
         groupSync.outdated(topic).ifPresent(differences::add);
         differences.addAll(clamp.differences(topic));
         differences.addAll(groupsAtStop.differences(topic));
-        differences.addAll(acls.differences());
+        differences.addAll(accessDifferences());
+        return differences;
+    }
+
+    /** The differences in rights and logins, which are the same for every topic. */
+    public List<Notice> accessDifferences() {
+        List<Notice> differences = new ArrayList<>(acls.differences());
         accounts().unknownCredentials().ifPresent(differences::add);
         return differences;
     }

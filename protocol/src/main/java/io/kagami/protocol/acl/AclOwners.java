@@ -1,5 +1,7 @@
 package io.kagami.protocol.acl;
 
+import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
@@ -46,6 +48,21 @@ public final class AclOwners {
     /** Owns the ACLs that deleted mirrors of this source cluster left behind. */
     public static String deletedMirrorOf(String sourceClusterId) {
         return SYSTEM + "deleted/" + sourceClusterId;
+    }
+
+    /**
+     * Whether an ALLOW with these owners applies to the data of this mirror: a client has created it, or it has come from the mirror's source.
+     *
+     * @param sources gives the source cluster ID of a mirror, or null
+     */
+    public static boolean speakFor(Set<String> owners, String mirror, UnaryOperator<String> sources) {
+        if (owners.contains(MANUAL) || owners.contains(mirror)) {
+            return true;
+        }
+        String source = sources.apply(mirror);
+        return source != null
+                && (owners.contains(deletedMirrorOf(source))
+                        || owners.stream().map(sources).anyMatch(source::equals));
     }
 
     /** Whether this is {@link #LOCK}, {@link #CLOSED} or a deleted mirror. They exist from metadata version 5. */

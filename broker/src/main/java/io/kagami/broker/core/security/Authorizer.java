@@ -11,6 +11,7 @@ import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclDecision;
 import io.kagami.protocol.acl.AclResource;
+import java.util.List;
 import java.util.Set;
 import org.apache.kafka.common.acl.AclOperation;
 
@@ -23,7 +24,15 @@ public record Authorizer(Set<String> superUsers, boolean allowIfNoAcl) {
     /** An authenticated principal, such as {@code User:alice}, and the IP address that it connects from. */
     public record Client(String principal, String host) {}
 
-    public boolean allows(AclTable acls, Client client, AclOperation operation, AclResource type, String name) {
+    /** Limits the resources to which an ALLOW applies. */
+    public interface Bounds {
+        Bounds NONE = (allow, operation, name) -> true;
+
+        boolean counts(Acl allow, AclOperation operation, String name);
+    }
+
+    public boolean allows(
+            AclTable acls, Bounds bounds, Client client, AclOperation operation, AclResource type, String name) {
         if (superUsers.contains(client.principal())) {
             return true;
         }
@@ -31,16 +40,26 @@ public record Authorizer(Set<String> superUsers, boolean allowIfNoAcl) {
         if (type == TOPIC
                 && OwnTopics.reserved(name)
                 && !decide(
-                        acls.lookup(CLUSTER, AclResource.CLUSTER_NAME, client.principal()), client, CLUSTER_ACTION)) {
+                        acls.lookup(CLUSTER, AclResource.CLUSTER_NAME, client.principal()),
+                        bounds,
+                        client,
+                        CLUSTER_ACTION,
+                        AclResource.CLUSTER_NAME)) {
             return false;
         }
         AclTable.Matches matches = acls.lookup(type, name, client.principal());
         // A configuration taken over from Kafka has no mirror ACLs, and must not let everyone fail over.
-        return matches.resourceHasAcls() ? decide(matches, client, operation) : allowIfNoAcl && type != CLUSTER_MIRROR;
+        return matches.resourceHasAcls()
+                ? decide(matches, bounds, client, operation, name)
+                : allowIfNoAcl && type != CLUSTER_MIRROR;
     }
 
-    private static boolean decide(AclTable.Matches matches, Client client, AclOperation operation) {
-        return AclDecision.allows(matches.acls(), client.host(), operation);
+    private static boolean decide(
+            AclTable.Matches matches, Bounds bounds, Client client, AclOperation operation, String name) {
+        List<Acl> applying = matches.acls().stream()
+                .filter(acl -> acl.denies() || bounds.counts(acl, operation, name))
+                .toList();
+        return AclDecision.allows(applying, client.host(), operation);
     }
 
     /** Whether some topic name exists that the client may write to. That is enough to get a producer ID. */
@@ -48,12 +67,17 @@ public record Authorizer(Set<String> superUsers, boolean allowIfNoAcl) {
         // No topic has this character in its name, so the name stands for any that only a prefix or the wildcard
         // covers.
         String unnamed = "?";
-        return allows(acls, client, WRITE, TOPIC, unnamed)
+        return allows(acls, Bounds.NONE, client, WRITE, TOPIC, unnamed)
                 || acls.stream()
                         .filter(acl -> acl.type() == TOPIC && !acl.denies() && AclDecision.appliesTo(acl, WRITE))
                         .filter(acl -> acl.principal().equals(client.principal())
                                 || acl.principal().equals(Acl.ANY_USER))
                         .anyMatch(acl -> allows(
-                                acls, client, WRITE, TOPIC, acl.isPrefixed() ? acl.name() + unnamed : acl.name()));
+                                acls,
+                                Bounds.NONE,
+                                client,
+                                WRITE,
+                                TOPIC,
+                                acl.isPrefixed() ? acl.name() + unnamed : acl.name()));
     }
 }

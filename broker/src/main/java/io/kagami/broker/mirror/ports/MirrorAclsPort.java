@@ -1,5 +1,6 @@
 package io.kagami.broker.mirror.ports;
 
+import io.kagami.broker.config.SecurityConfig;
 import io.kagami.broker.core.security.Authorizer;
 import io.kagami.broker.metadata.core.AclTable;
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -14,9 +15,9 @@ import io.kagami.mirror.sync.acls.core.AclPlan;
 import io.kagami.mirror.sync.acls.core.DestinationAcls;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclOwners;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
@@ -24,15 +25,25 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Gives the mirror engine access to the ACLs in the metadata log. */
-public record MirrorAclsPort(SecurityWriter security, Optional<Authorizer> authorizer) implements LocalAcls {
+public record MirrorAclsPort(SecurityWriter security, SecurityConfig config) implements LocalAcls {
     @Override
     public boolean hasAuthorizer() {
-        return authorizer.isPresent();
+        return config.authorizer().isPresent();
+    }
+
+    @Override
+    public boolean offersLogins() {
+        return config.offersLogins();
+    }
+
+    @Override
+    public List<String> linesForLogins(String user) {
+        return config.linesForLogins(user);
     }
 
     @Override
     public DestinationAcls snapshot() {
-        return snapshot(security.image(), authorizer.orElseThrow());
+        return snapshot(security.image(), config.authorizer().orElseThrow());
     }
 
     static DestinationAcls snapshot(ClusterImage image, Authorizer rules) {

@@ -6,8 +6,8 @@ import io.kagami.broker.config.ListenerSecurityConfig;
 import io.kagami.broker.config.LoginPluginConfig;
 import io.kagami.broker.config.SecurityConfig;
 import io.kagami.broker.core.security.Authorizer;
-import io.kagami.broker.metadata.core.AclTable;
-import io.kagami.broker.metadata.core.SecurityState;
+import io.kagami.broker.core.security.SourceBounds;
+import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.network.Access;
 import io.kagami.broker.network.ConnectionSecurity;
 import io.kagami.broker.network.Session;
@@ -34,7 +34,7 @@ import org.apache.kafka.common.acl.AclOperation;
 /** Builds the authentication, authorization and audit log of a broker from its configuration. */
 public final class BrokerSecurity implements AutoCloseable {
     private final Optional<Authorizer> authorizer;
-    private final Supplier<SecurityState> state;
+    private final Supplier<ClusterImage> state;
     private final ScramCredentials.Store credentials;
     private final LoginPools workers;
     private final AuditLoop auditWriter;
@@ -54,7 +54,7 @@ public final class BrokerSecurity implements AutoCloseable {
      */
     public BrokerSecurity(
             BrokerConfig broker,
-            Supplier<SecurityState> state,
+            Supplier<ClusterImage> state,
             Map<String, Map<String, String>> scramUsers,
             InstantSource clock,
             MeterRegistry registry) {
@@ -67,7 +67,7 @@ public final class BrokerSecurity implements AutoCloseable {
         this.state = state;
         this.givenUsers = scramUsers.keySet();
         this.certificates = new ListenerCertificates(broker, clock);
-        this.credentials = new ScramUsers(state, scramUsers);
+        this.credentials = new ScramUsers(() -> state.get().security(), scramUsers);
         this.auditWriter = new AuditLoop(config.auditLog());
         this.audit = new AuditLog(auditWriter, clock);
         this.denials = registry.counter("kagami.authorization.denials");
@@ -171,13 +171,16 @@ public final class BrokerSecurity implements AutoCloseable {
 
     private record TopicOperation(AclOperation operation, String topic) {}
 
-    /** Remembers decisions about topics, which every Produce and Fetch request repeats. It is replaced when the ACLs or the principal change. */
+    /** Remembers decisions about topics, which every Produce and Fetch request repeats. It is replaced when the metadata or the principal changes. */
     private final class SessionAccess implements Access {
         private static final int DECISIONS_MAX = 32;
         private static final int TOPIC_CHARACTERS_MAX = 249;
 
         private final Map<TopicOperation, Boolean> decisions = new ConcurrentHashMap<>();
-        private final AclTable acls = state.get().acls();
+
+        /** Not the image, which an idle connection would keep in memory. */
+        private final long index = state.get().index();
+
         private final Authorizer rules;
         private final Session session;
         private final Authorizer.Client client;
@@ -189,21 +192,26 @@ public final class BrokerSecurity implements AutoCloseable {
         }
 
         boolean isCurrent() {
-            return acls.equals(state.get().acls()) && client.principal().equals(session.principal());
+            return index == state.get().index() && client.principal().equals(session.principal());
         }
 
         @Override
         public boolean allows(AclOperation operation, AclResource type, String name) {
             if (type != AclResource.TOPIC || name.length() > TOPIC_CHARACTERS_MAX) {
-                return rules.allows(acls, client, operation, type, name);
+                return decide(operation, type, name);
             }
             TopicOperation key = new TopicOperation(operation, name);
             Boolean known = decisions.get(key);
-            boolean allowed = known != null ? known : rules.allows(acls, client, operation, type, name);
+            boolean allowed = known != null ? known : decide(operation, type, name);
             if (known == null && decisions.size() < DECISIONS_MAX) {
                 decisions.put(key, allowed);
             }
             return allowed;
+        }
+
+        private boolean decide(AclOperation operation, AclResource type, String name) {
+            ClusterImage image = state.get();
+            return rules.allows(image.security().acls(), new SourceBounds(image), client, operation, type, name);
         }
 
         @Override
@@ -218,7 +226,7 @@ public final class BrokerSecurity implements AutoCloseable {
 
         @Override
         public boolean allowsWriteToAnyTopic() {
-            return rules.allowsWriteToAnyTopic(acls, client);
+            return rules.allowsWriteToAnyTopic(state.get().security().acls(), client);
         }
     }
 }

@@ -6,6 +6,7 @@ import static org.apache.kafka.common.acl.AclOperation.ALTER;
 import static org.apache.kafka.common.acl.AclOperation.READ;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.core.security.Authorizer.Bounds;
 import io.kagami.broker.metadata.core.AclTable;
 import io.kagami.broker.metadata.core.SecurityChange.AclsChanged;
 import io.kagami.broker.security.core.AclBatches;
@@ -73,7 +74,7 @@ class AuthorizerTest {
         "ALLOW alice READ orders; DENY * READ * 0.0.0.0/0, READ, false"
     })
     void decidesLikeKafka(String acls, AclOperation operation, boolean allowed) {
-        assertThat(STRICT.allows(table(acls), ALICE, operation, TOPIC, "orders"))
+        assertThat(STRICT.allows(table(acls), Bounds.NONE, ALICE, operation, TOPIC, "orders"))
                 .isEqualTo(allowed);
     }
 
@@ -94,18 +95,19 @@ class AuthorizerTest {
     void superUsersAndResourcesWithoutAcls() {
         assertThat(STRICT.allows(
                         table("DENY * ALL *"),
+                        Bounds.NONE,
                         new Authorizer.Client("User:root", "10.0.0.1"),
                         READ,
                         TOPIC,
                         "__mirror_state"))
                 .isTrue();
-        assertThat(LENIENT.allows(table("ALLOW bob READ a+"), ALICE, READ, TOPIC, "b"))
+        assertThat(LENIENT.allows(table("ALLOW bob READ a+"), Bounds.NONE, ALICE, READ, TOPIC, "b"))
                 .isTrue();
-        assertThat(LENIENT.allows(table("ALLOW bob READ a+"), ALICE, READ, TOPIC, "ab"))
+        assertThat(LENIENT.allows(table("ALLOW bob READ a+"), Bounds.NONE, ALICE, READ, TOPIC, "ab"))
                 .isFalse();
-        assertThat(LENIENT.allows(AclTable.EMPTY, ALICE, ALTER, CLUSTER_MIRROR, "prod"))
+        assertThat(LENIENT.allows(AclTable.EMPTY, Bounds.NONE, ALICE, ALTER, CLUSTER_MIRROR, "prod"))
                 .isFalse();
-        assertThat(LENIENT.allows(AclTable.EMPTY, ALICE, READ, TOPIC, "__mirror_ledger"))
+        assertThat(LENIENT.allows(AclTable.EMPTY, Bounds.NONE, ALICE, READ, TOPIC, "__mirror_ledger"))
                 .isFalse();
     }
 
@@ -136,7 +138,7 @@ class AuthorizerTest {
                             each.operation() == READ && !each.principal().equals("User:bob"))
                     .map(Acl::denies)
                     .collect(Collectors.toSet());
-            assertThat(LENIENT.allows(table, ALICE, READ, TOPIC, topic))
+            assertThat(LENIENT.allows(table, Bounds.NONE, ALICE, READ, TOPIC, topic))
                     .as("%s with %s", topic, model)
                     .isEqualTo(covering.isEmpty() || denies.equals(Set.of(false)));
         }
@@ -156,7 +158,8 @@ class AuthorizerTest {
         for (AclsChanged batch : batches) {
             table = table.apply(batch);
             for (Acl acl : acls) {
-                assertThat(STRICT.allows(table, ALICE, READ, TOPIC, acl.name())).isFalse();
+                assertThat(STRICT.allows(table, Bounds.NONE, ALICE, READ, TOPIC, acl.name()))
+                        .isFalse();
             }
         }
         assertThat(table.ownedBy("m")).isEqualTo(Set.copyOf(after));

@@ -3,6 +3,7 @@ package io.kagami.broker.mirror.ports;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.security.Authorizer;
+import io.kagami.broker.core.security.SourceBounds;
 import io.kagami.broker.metadata.core.ClusterRecord;
 import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.metadata.core.MirrorRecord.DesiredSet;
@@ -25,6 +26,7 @@ import io.kagami.mirror.sync.acls.core.DestinationAcls;
 import io.kagami.mirror.sync.acls.core.SourceAcls;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclMessages.Listing;
+import io.kagami.protocol.acl.AclResource;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +34,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
 
 /** A destination whose mirrors start, sync, stop and are deleted: the real metadata, plan, comparison and report, without a network. */
 final class AclHistory {
@@ -126,8 +129,13 @@ final class AclHistory {
         }
     }
 
+    boolean allows(Authorizer.Client client, AclOperation operation, AclResource type, String name) {
+        return authorizer.allows(state().security().acls(), new SourceBounds(state()), client, operation, type, name);
+    }
+
     AccessComparison compare(Mirror mirror) {
-        return AccessComparison.of(mirror.source().listing(), snapshot(), scope(mirror, topicsOf(mirror)));
+        return AccessComparison.of(
+                mirror.source().listing(), snapshot().seenBy(mirror.name()), scope(mirror, topicsOf(mirror)));
     }
 
     /** The texts that a verification prints. */

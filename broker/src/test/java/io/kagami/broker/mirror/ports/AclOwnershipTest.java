@@ -3,6 +3,7 @@ package io.kagami.broker.mirror.ports;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.security.Authorizer;
+import io.kagami.broker.metadata.core.MirrorRecord.MirrorCreated;
 import io.kagami.broker.metadata.core.SecurityChange.AclsChanged;
 import io.kagami.broker.mirror.ports.AclHistory.Mirror;
 import io.kagami.broker.mirror.ports.AclHistory.Source;
@@ -13,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
@@ -26,6 +28,7 @@ class AclOwnershipTest {
     private static final Acl ORDERS_PREFIX = allow("ord", PatternType.PREFIXED);
     private static final Acl PAYMENTS = allow("payments", PatternType.LITERAL);
     private static final Acl ALL_TOPICS = allow("*", PatternType.LITERAL);
+    private static final Authorizer.Client EVE = new Authorizer.Client("User:eve", "10.0.0.1");
 
     private final AclHistory history = new AclHistory(new Authorizer(Set.of(), false));
     private final Mirror first = new Mirror("first", source("one", ORDERS, ORDERS_PREFIX, PAYMENTS, ALL_TOPICS), "");
@@ -63,14 +66,15 @@ class AclOwnershipTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void anotherSourceRevokesOnlyWhatNamesItsTopicsAndReportsTheRest(boolean deleted) {
+    void anotherSourceRevokesWhatNamesItsTopicsAndTheRestDoesNotOpenThem(boolean deleted) {
         failOver(deleted);
         Mirror second = new Mirror("second", source("other"), "");
 
         history.start(second, "payments");
 
         assertThat(stored()).containsExactlyInAnyOrder(ORDERS, ORDERS_PREFIX, ALL_TOPICS);
-        assertThat(history.compare(second).extraAllows()).containsExactly(ALL_TOPICS);
+        assertThat(history.compare(second).extraAllows()).isEmpty();
+        assertThat(List.of("orders", "payments")).filteredOn(this::mayRead).containsExactly("orders");
     }
 
     @Test
@@ -84,13 +88,80 @@ class AclOwnershipTest {
         assertThat(stored()).contains(ALL_TOPICS);
     }
 
-    @Test
-    void aMirrorNamesItsAllowsThatOpenTheTopicsOfAnotherSource() {
-        history.start(first, "orders");
-        history.start(new Mirror("second", source("other"), ""), "ordinals");
+    private boolean mayRead(String topic) {
+        return history.allows(EVE, AclOperation.READ, AclResource.TOPIC, topic);
+    }
 
-        assertThat(history.compare(first).otherTopics())
-                .isEqualTo(Map.of(ALL_TOPICS, "ordinals", ORDERS_PREFIX, "ordinals"));
+    @Test
+    void aSyncedAllowOpensTheTopicsOfAnotherSourceOnlyIfThatOrAClientHasItToo() {
+        history.start(first, "orders");
+        assertThat(mayRead("__consumer_offsets")).isTrue();
+        Mirror second = new Mirror("second", source("other"), "");
+        history.start(second, "ordinals");
+        history.start(new Mirror("wave", first.source(), "*"), "stock");
+        List<String> topics = List.of("orders", "stock", "local", "ordinals", "__consumer_offsets");
+
+        assertThat(topics).filteredOn(this::mayRead).containsExactly("orders", "stock", "local");
+        assertThat(history.compare(first).otherTopics()).isEmpty();
+
+        second.source().acls().add(ORDERS_PREFIX);
+        history.sync(second);
+        assertThat(topics).filteredOn(this::mayRead).containsExactly("orders", "stock", "local", "ordinals");
+
+        history.apply(new AclsChanged(AclOwners.MANUAL, List.of(ALL_TOPICS), List.of()));
+        assertThat(topics).allMatch(this::mayRead);
+    }
+
+    @Test
+    void theAllowsOfADeletedMirrorStillOpenTheTopicsOfItsSource() {
+        failOver(true);
+        history.start(new Mirror("wave", first.source(), "*"), "stock");
+
+        assertThat(mayRead("stock")).isTrue();
+    }
+
+    @Test
+    void aFailoverDoesNotOpenATopicToAnotherSource() {
+        Mirror second = new Mirror("second", source("other"), "");
+        history.start(second, "ordinals");
+        history.stop(second, "ordinals");
+        history.start(first, "orders");
+
+        assertThat(mayRead("ordinals")).isFalse();
+    }
+
+    @Test
+    void theAdministratorOfOneSourceHasNoPowerOverTheTopicsOfAnother() {
+        Acl admin = new Acl(
+                AclResource.CLUSTER,
+                AclResource.CLUSTER_NAME,
+                PatternType.LITERAL,
+                "User:eve",
+                "*",
+                AclOperation.ALL,
+                AclPermissionType.ALLOW);
+        List<AclOperation> harmless = List.of(
+                AclOperation.CREATE,
+                AclOperation.DESCRIBE,
+                AclOperation.DESCRIBE_CONFIGS,
+                AclOperation.IDEMPOTENT_WRITE);
+        List<AclOperation> powers = List.of(
+                AclOperation.ALTER, AclOperation.ALTER_CONFIGS, AclOperation.CLUSTER_ACTION, AclOperation.DELETE);
+        Predicate<AclOperation> allowed =
+                operation -> history.allows(EVE, operation, AclResource.CLUSTER, AclResource.CLUSTER_NAME);
+        first.source().acls().add(admin);
+        history.start(first, "orders");
+        history.apply(new MirrorCreated("target", Map.of("bootstrap.servers", "target:9092")));
+        assertThat(powers).allMatch(allowed);
+
+        Mirror second = new Mirror("second", source("other"), "");
+        history.start(second, "ordinals");
+        assertThat(powers).noneMatch(allowed);
+        assertThat(harmless).allMatch(allowed);
+
+        second.source().acls().add(admin);
+        history.sync(second);
+        assertThat(powers).allMatch(allowed);
     }
 
     @Test

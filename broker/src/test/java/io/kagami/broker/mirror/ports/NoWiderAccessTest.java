@@ -187,12 +187,7 @@ class NoWiderAccessTest {
         for (Request request : requests(topics)) {
             Authorizer.Client client =
                     new Authorizer.Client(request.principal(), request.host().getHostAddress());
-            if (history.authorizer.allows(
-                            history.state().security().acls(),
-                            client,
-                            request.operation(),
-                            request.type(),
-                            request.name())
+            if (history.allows(client, request.operation(), request.type(), request.name())
                     && !kafka.allows(
                             request.principal(), request.host(), request.operation(), request.type(), request.name())) {
                 assertThat(plain).as("only the destination allows %s", request).isFalse();

@@ -68,7 +68,7 @@ final class TestNode implements AutoCloseable {
                         "controller.listener.names=CONTROLLER",
                         String.join("\n", settings)),
                 "server");
-        security = new BrokerSecurity(config, () -> state.security(), Map.of(), InstantSource.system(), meters);
+        security = new BrokerSecurity(config, () -> state, Map.of(), InstantSource.system(), meters);
         try {
             network = ClusterNetwork.start(
                     PeerConfig.of(config, security::tls),

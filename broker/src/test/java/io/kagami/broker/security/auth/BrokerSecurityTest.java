@@ -7,7 +7,8 @@ import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.BrokerConfigReader;
 import io.kagami.broker.ConfigFault;
 import io.kagami.broker.config.ListenerSecurityConfig;
-import io.kagami.broker.metadata.core.SecurityState;
+import io.kagami.broker.config.SecurityConfig;
+import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.server.DynamicBrokerConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.InstantSource;
@@ -26,6 +27,23 @@ class BrokerSecurityTest {
                         .lines()
                         .toList(),
                 "server");
+    }
+
+    @Test
+    void theSuggestedLinesCloseEveryListenerAndLetTheNodesLogIn() {
+        String cluster = "listeners=OUT://127.0.0.1:1,CONTROLLER://127.0.0.1:2 & controller.listener.names=CONTROLLER"
+                + " & listener.security.protocol.map=OUT:PLAINTEXT,CONTROLLER:PLAINTEXT"
+                + " & node.id=1 & process.roles=broker,controller & controller.quorum.voters=1@127.0.0.1:2";
+        SecurityConfig open = config("PLAINTEXT", cluster).security();
+        SecurityConfig closed = config("PLAINTEXT", cluster + " & " + String.join(" & ", open.linesForLogins("root")))
+                .security();
+
+        assertThat(open.offersLogins()).isFalse();
+        assertThat(closed.offersLogins()).isTrue();
+        assertThat(closed.linesForLogins("root")).isEmpty();
+        assertThat(List.of(closed.listeners().get(0), closed.controller().orElseThrow()))
+                .allMatch(listener ->
+                        listener.usesSasl() && listener.mechanisms().get(0).equals("PLAIN"));
     }
 
     @ParameterizedTest
@@ -67,7 +85,7 @@ class BrokerSecurityTest {
     void theErrorNamesTheCause(String protocol, String lines, String error) {
         assertThatThrownBy(() -> new BrokerSecurity(
                                 config(protocol, lines),
-                                () -> SecurityState.EMPTY,
+                                () -> ClusterState.EMPTY,
                                 Map.of(),
                                 InstantSource.system(),
                                 new SimpleMeterRegistry())

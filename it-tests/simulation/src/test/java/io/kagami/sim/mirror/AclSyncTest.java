@@ -369,14 +369,28 @@ class AclSyncTest {
     }
 
     @Test
-    void aDestinationWithoutAnAuthorizerWarnsAndStillDrains() {
-        useAuthorizer(false);
+    void rightsOutsideAclsFailTheCheckOnceClientsCanLogIn() {
         simulate(() -> {
-            start(READER);
-            assertThat(report().details().differences()).anyMatch(notice(StatusCode.ACLS_NOT_ENFORCED));
-            ok(drain("all"));
-            assertThat(synced()).isEmpty();
+            start();
+            assertThat(world.operator.check("all").findings()).noneMatch(AclSyncTest::lacksRights);
+
+            Node node = world.world.node(1);
+            node.settings().merge("listeners", ",APPS://" + node.address(9095), String::concat);
+            node.settings()
+                    .putAll(Map.of(
+                            "listener.security.protocol.map",
+                            "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,APPS:SASL_PLAINTEXT",
+                            "listener.name.apps.sasl.enabled.mechanisms",
+                            "SCRAM-SHA-512"));
+            world.kill(node, false);
+            world.restartAll();
+            round();
+            assertThat(world.operator.check("all").findings()).anyMatch(AclSyncTest::lacksRights);
         });
+    }
+
+    private static boolean lacksRights(MirrorFinding finding) {
+        return finding.severity() == Severity.ERROR && finding.notice().is(StatusCode.TOPICS_WITHOUT_RIGHTS);
     }
 
     @ParameterizedTest
@@ -384,7 +398,7 @@ class AclSyncTest {
     void theSyncAgeDoesNotResetWhileTheListingFails(boolean authorizer) {
         useAuthorizer(authorizer);
         simulate(() -> {
-            start(READER);
+            start();
             failListings(Errors.UNKNOWN_SERVER_ERROR);
             world.run(3 * INTERVAL_MS + 1_000);
             double ageSeconds = world.world.node(1).mirrorGauge("sync.age.seconds", "sync", "acls");

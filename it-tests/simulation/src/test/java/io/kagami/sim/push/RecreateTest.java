@@ -8,6 +8,7 @@ import static io.kagami.sim.push.PushWorld.simulate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.Notice;
@@ -18,6 +19,7 @@ import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.source.WriteFault;
 import io.kagami.sim.world.Node;
+import io.kagami.sim.world.World;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -169,7 +171,11 @@ class RecreateTest {
 
     @Test
     void aRestoreThatIsOvertakenByARecreateChangesNothing() {
-        simulate(world -> {
+        // Without an authorizer, the push would first ask the slow source for its ACLs.
+        Map<String, String> settings =
+                Map.of("authorizer.class.name", LocalAcls.AUTHORIZER_CLASS, "super.users", "User:ANONYMOUS");
+        World.run(1, simulated -> {
+            PushWorld world = new PushWorld(simulated, 1, settings);
             failOver(world);
             world.source.links().forEach(link -> link.delay(200, 0));
             List<CompletableFuture<MirrorResponse>> push = new ArrayList<>();

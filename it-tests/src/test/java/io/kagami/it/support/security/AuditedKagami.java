@@ -31,7 +31,7 @@ import org.awaitility.core.ConditionTimeoutException;
 /**
  * A Kagami process that mirrors a {@link SecuredKafka} and is operated through the command line. It logs at TRACE. The output of every
  * command is searched for {@link Canary} secrets; on close, so are the describe responses, the metrics, the log and the data files.
- * Each mirror copies the topic that has the mirror's name.
+ * Each mirror copies the topic that has the mirror's name, and accepts that the copy is open.
  */
 public final class AuditedKagami implements AutoCloseable {
     public static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -81,7 +81,8 @@ public final class AuditedKagami implements AutoCloseable {
     }
 
     public Cli.Result create(String mirror, ClientProperties config, String... flags) throws IOException {
-        Path file = config.with("topics.include", mirror).write(source.dir());
+        Path file =
+                config.with("topics.include", mirror).with("acls.exclude", "*").write(source.dir());
         return run(
                 "mirrors --create --mirror " + mirror + " " + String.join(" ", flags),
                 "--mirror-config",

@@ -22,6 +22,7 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;
 import io.kagami.mirror.sync.acls.AclGate;
+import io.kagami.mirror.sync.acls.SourceProtection;
 import io.kagami.mirror.sync.configs.TopicOverrides;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.client.ClusterMetadata;
@@ -118,7 +119,8 @@ public final class TopicStarter {
                     names.removeAll(Set.copyOf(copies));
                     observer.onOwnCopies(copies);
                     observer.onSelected(names.size());
-                    return startAll(names, metadata, request.permits(), observer)
+                    return acls.admit()
+                            .thenCompose(admitted -> startAdmitted(names, metadata, request.permits(), observer))
                             .thenApply(results -> concat(results, refused));
                 }));
     }
@@ -243,7 +245,27 @@ public final class TopicStarter {
         return startAll(names, metadata, permits, new Observer() {});
     }
 
+    /** The copy of a topic that the mirror has already, such as one that is restored, becomes no more open than it is. */
     private CompletableFuture<List<TopicResult>> startAll(
+            List<String> names, ClusterMetadata metadata, Set<Permit> permits, Observer observer) {
+        Map<Boolean, List<String>> own = names.stream().collect(Collectors.partitioningBy(name -> mirror.cluster()
+                .topic(name)
+                .filter(local -> mirror.name().equals(local.mirror()))
+                .isPresent()));
+        if (own.get(false).isEmpty()) {
+            return startAdmitted(names, metadata, permits, observer);
+        }
+        return acls.refusal().thenCompose(refusal -> {
+            List<TopicResult> refused = refusal.stream()
+                    .flatMap(cause -> own.get(false).stream()
+                            .map(name -> TopicResult.of(name, SourceProtection.errorOf(cause), cause)))
+                    .toList();
+            return startAdmitted(refused.isEmpty() ? names : own.get(true), metadata, permits, observer)
+                    .thenApply(results -> concat(refused, results));
+        });
+    }
+
+    private CompletableFuture<List<TopicResult>> startAdmitted(
             List<String> names, ClusterMetadata metadata, Set<Permit> permits, Observer observer) {
         if (names.isEmpty()) {
             return completedFuture(List.of());

@@ -207,16 +207,14 @@ public record ForwardCommand(
         if (off) {
             return TopicResult.of(name, Errors.NONE, StatusCode.FORWARD_OFF.of());
         }
-        return TopicResults.plus(
-                TopicResult.of(
-                        name,
-                        Errors.NONE,
-                        StatusCode.FORWARD_PLAN.of(AclOperation.WRITE, name),
-                        StatusCode.FORWARD_NO_AUTO_CREATION.of(),
-                        StatusCode.FORWARD_NO_DELETIONS.of(),
-                        StatusCode.FORWARD_NO_LATER_TOPICS.of(),
-                        StatusCode.FORWARD_NO_REPOINTING_BACK.of(),
-                        StatusCode.FORWARD_NO_REPOINTED_TRANSACTIONS.of()),
-                mirror.cluster().acls().hasAuthorizer() ? List.of() : List.of(StatusCode.FORWARD_UNPROTECTED.of()));
+        return TopicResult.of(
+                name,
+                Errors.NONE,
+                StatusCode.FORWARD_PLAN.of(AclOperation.WRITE, name),
+                StatusCode.FORWARD_NO_AUTO_CREATION.of(),
+                StatusCode.FORWARD_NO_DELETIONS.of(),
+                StatusCode.FORWARD_NO_LATER_TOPICS.of(),
+                StatusCode.FORWARD_NO_REPOINTING_BACK.of(),
+                StatusCode.FORWARD_NO_REPOINTED_TRANSACTIONS.of());
     }
 }

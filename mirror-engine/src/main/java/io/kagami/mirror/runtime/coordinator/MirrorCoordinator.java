@@ -203,16 +203,27 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         if (request.kind() == MirrorOperation.Kind.STOP && request.isDryRun()) {
             checkpoints.request(); // The operator decides by these figures.
         }
-        return operations.submit(request);
+        if (!WRITE_TO_SOURCE.contains(request.kind())
+                || request.selection().permits().contains(Permit.OFF)
+                || operations.find(request.id()).isPresent()) {
+            return operations.submit(request);
+        }
+        // A stored operation is resumed without this question, and so are the steps of an undo.
+        refuseIfUnavailable(request.kind());
+        return syncs.accounts().protection().admitWrites().thenCompose(admitted -> operations.submit(request));
+    }
+
+    private void refuseIfUnavailable(MirrorOperation.Kind kind) {
+        if (!WHILE_FROZEN.contains(kind)) {
+            mirror.refuseIfFrozen();
+        }
+        if (WRITE_TO_SOURCE.contains(kind)) {
+            mirror.refuseIfPrefixed();
+        }
     }
 
     private Runnable command(Operation operation) {
-        if (!WHILE_FROZEN.contains(operation.request().kind())) {
-            mirror.refuseIfFrozen();
-        }
-        if (WRITE_TO_SOURCE.contains(operation.request().kind())) {
-            mirror.refuseIfPrefixed();
-        }
+        refuseIfUnavailable(operation.request().kind());
         return switch (operation.request().kind()) {
             case START -> new StartCommand(mirror, source, leaders, starter, syncs.failoverChanges(), operation);
             case RESTORE ->
@@ -282,7 +293,10 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                                 topic.name(),
                                 mirror.decide(topic, Command.FORWARD).cause()))
                         .toList()),
-                selected -> forwards.run(selected.topics(), request.permits())
+                selected -> (selected.topics().isEmpty() || request.permits().contains(Permit.OFF)
+                                ? CompletableFuture.<Void>completedFuture(null)
+                                : syncs.accounts().protection().admitWrites())
+                        .thenCompose(admitted -> forwards.run(selected.topics(), request.permits()))
                         .thenApply(own -> concat(own, selected.refused())));
     }
 

@@ -25,20 +25,6 @@ import java.util.stream.Stream;
 public record AccessReport(List<Notice> differences, List<Notice> warnings) {
     static final AccessReport NONE = new AccessReport(List.of(), List.of());
 
-    /** The source refuses to list its ACLs, or has some. */
-    static AccessReport withoutAuthorizer(boolean listed) {
-        String evidence = listed ? "the source has ACLs" : "the source enforces ACLs";
-        return new AccessReport(List.of(StatusCode.ACLS_NOT_ENFORCED.of(evidence)), List.of());
-    }
-
-    static AccessReport withoutAuthorizer(SourceAcls source) {
-        return source.acls().isEmpty()
-                ? new AccessReport(
-                        List.of(),
-                        List.of(StatusCode.ACLS_NOT_ENFORCED.of("the source may restrict its clients without ACLs")))
-                : withoutAuthorizer(true);
-    }
-
     public static AccessReport of(SourceAcls source, List<Acl> stale, List<Acl> withheld, AccessComparison found) {
         List<Notice> differences = new ArrayList<>();
         if (source.unknown() > 0) {

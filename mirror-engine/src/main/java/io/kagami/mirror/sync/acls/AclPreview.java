@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.loop.Stages;
-import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceSecurity;
 import io.kagami.mirror.sync.acls.core.AccessComparison;
@@ -30,18 +29,21 @@ import org.apache.kafka.common.errors.ClusterAuthorizationException;
 /** The part of a plan that is about ACLs: what the destination would allow after the start, beyond the source. It changes nothing. */
 public record AclPreview(MirrorContext mirror, SourceCluster source, Collection<String> topics) {
     public CompletableFuture<List<MirrorFinding>> run() {
-        if (!mirror.config().syncs().syncsAcls()) {
+        if (!mirror.cluster().acls().hasAuthorizer()) {
+            return new SourceProtection(mirror, source)
+                    .refusal(SourceProtection.Use.READ)
+                    .thenApply(refusal -> refusal.stream()
+                            .map(cause -> FindingKind.ACLS.of(
+                                    cause.is(StatusCode.ACLS_NOT_ENFORCED) ? Severity.ERROR : Severity.UNKNOWN, cause))
+                            .toList());
+        } else if (!mirror.config().syncs().syncsAcls()) {
             return completedFuture(List.of());
         }
         return Stages.map(new SourceSecurity(source).acls(mirror.config()), this::findings, this::listingFailed);
     }
 
     private List<MirrorFinding> findings(Optional<SourceAcls> listing) {
-        LocalAcls local = mirror.cluster().acls();
-        if (!local.hasAuthorizer()) {
-            return warnings(listing.map(AccessReport::withoutAuthorizer).orElse(AccessReport.NONE));
-        }
-        DestinationAcls destination = local.snapshot();
+        DestinationAcls destination = mirror.cluster().acls().snapshot().withSource(mirror.name(), source.pinned());
         List<MirrorFinding> findings = new ArrayList<>();
         if (listing.isPresent()) {
             SourceAcls listed = listing.get();
@@ -49,10 +51,13 @@ public record AclPreview(MirrorContext mirror, SourceCluster source, Collection<
             AclPlan plan = AclPlan.of(listed, destination, scope, AclPlan.Evidence.CURRENT);
             destination = destination.after(plan.changes());
             findings.addAll(warnings(AccessReport.of(
-                    listed, plan.stale(), plan.withheld(), AccessComparison.of(listed, destination, scope))));
+                    listed,
+                    plan.stale(),
+                    plan.withheld(),
+                    AccessComparison.of(listed, destination.seenBy(mirror.name()), scope))));
         }
         if (!mirror.config().loginsExclude().includes("")) {
-            SourceAccounts.unusableTopics(mirror, source, destination, Set.of(), topics)
+            SourceAccounts.unusableTopics(mirror, source, destination.seenBy(mirror.name()), Set.of(), topics)
                     .forEach(found -> findings.add(FindingKind.LOGINS.of(Severity.WARNING, found.notice())));
         }
         return findings;
@@ -60,9 +65,6 @@ public record AclPreview(MirrorContext mirror, SourceCluster source, Collection<
 
     private List<MirrorFinding> listingFailed(Throwable failure) {
         boolean denied = failure instanceof ClusterAuthorizationException;
-        if (!mirror.cluster().acls().hasAuthorizer()) {
-            return warnings(denied ? AccessReport.withoutAuthorizer(false) : AccessReport.NONE);
-        }
         Notice notice =
                 denied ? StatusCode.ACLS_WOULD_NOT_SYNC.of() : StatusCode.ACLS_NOT_LISTED.of(Texts.reason(failure));
         return List.of(FindingKind.MISSING_ACL.of(denied ? Severity.WARNING : Severity.UNKNOWN, notice));

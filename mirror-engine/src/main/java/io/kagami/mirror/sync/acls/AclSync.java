@@ -96,6 +96,16 @@ public final class AclSync implements AclGate {
         return timer.now().thenApply(done -> problem().isEmpty());
     }
 
+    @Override
+    public CompletableFuture<Optional<Notice>> refusal() {
+        return accounts.protection().refusal(SourceProtection.Use.READ);
+    }
+
+    @Override
+    public CompletableFuture<Void> admit() {
+        return accounts.protection().admit(SourceProtection.Use.READ);
+    }
+
     static AclScope scope(MirrorContext mirror, String sourceClusterId, Collection<String> topics) {
         MirrorConfig.Syncs config = mirror.config().syncs();
         return new AclScope(
@@ -143,13 +153,20 @@ public final class AclSync implements AclGate {
         if (covered(started).isEmpty()) {
             return closed || mirroredWith(mirror, started).isEmpty()
                     ? inactive()
-                    : inactive().thenCompose(this::listCredentials);
+                    : watchProtection().thenCompose(listed -> inactive()).thenCompose(this::listCredentials);
         }
         Predicate<Acl> older = local.existing();
         return Stages.branch(
                 accounts.listAcls(),
                 listing -> apply(listing, older, covered(started)).thenCompose(this::listCredentials),
                 failure -> completedFuture(listingFailed(failure)));
+    }
+
+    /** A mirror that syncs no ACLs, as one with a prefix, can still be more open than its source. A failure leaves what is known. */
+    private CompletableFuture<Void> watchProtection() {
+        return accounts.protection().needsListings()
+                ? Stages.accept(accounts.listAcls(), listing -> {}, failure -> {})
+                : completedFuture(null);
     }
 
     private List<String> lockedTopics() {
@@ -184,9 +201,6 @@ public final class AclSync implements AclGate {
                                     : Texts.reason(failure)),
                     List.of());
         }
-        if (denied) {
-            access = AccessReport.withoutAuthorizer(false);
-        }
         return notApplicable(StatusCode.NO_AUTHORIZER);
     }
 
@@ -199,7 +213,6 @@ public final class AclSync implements AclGate {
             access = AccessReport.NONE;
             return unlock(topics, notApplicable(StatusCode.NO_SOURCE_AUTHORIZER));
         } else if (!local.hasAuthorizer()) {
-            access = AccessReport.withoutAuthorizer(listing.get());
             return completedFuture(notApplicable(StatusCode.NO_AUTHORIZER));
         }
         return follow(listing.get(), older, scope(mirror, listing.get().clusterId(), topics));
@@ -255,7 +268,8 @@ public final class AclSync implements AclGate {
     }
 
     private AccessReport compare(DestinationAcls destination, AclScope scope) {
-        return AccessReport.of(sourceAcls, stale, withheld, AccessComparison.of(sourceAcls, destination, scope));
+        return AccessReport.of(
+                sourceAcls, stale, withheld, AccessComparison.of(sourceAcls, destination.seenBy(mirror.name()), scope));
     }
 
     private CompletableFuture<Outcome> listCredentials(Outcome outcome) {
@@ -279,7 +293,10 @@ public final class AclSync implements AclGate {
     }
 
     private AccessReport lastReport() {
-        return isEnabled() ? access : AccessReport.NONE;
+        return accounts.protection()
+                .exposure()
+                .map(exposure -> new AccessReport(List.of(exposure), List.of()))
+                .orElse(isEnabled() ? access : AccessReport.NONE);
     }
 
     private static List<Notice> lockDifferences(Collection<String> locked) {

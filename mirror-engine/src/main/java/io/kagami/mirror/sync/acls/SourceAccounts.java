@@ -43,6 +43,7 @@ public final class SourceAccounts {
 
     private final MirrorContext mirror;
     private final SourceCluster cluster;
+    private final SourceProtection protection;
     private final Listing<Optional<SourceAcls>> acls;
     private final Listing<Map<String, List<String>>> users;
     private final Listing<List<LoginMethod>> methods;
@@ -96,7 +97,15 @@ public final class SourceAccounts {
         this.mirror = mirror;
         this.cluster = cluster;
         SourceSecurity source = new SourceSecurity(cluster);
-        this.acls = new Listing<>("ACLs", "DESCRIBE", () -> source.acls(mirror.config()));
+        this.protection = new SourceProtection(mirror, cluster.asTarget());
+        this.acls = new Listing<>(
+                "ACLs", "DESCRIBE", () -> source.acls(mirror.config()).whenComplete((listed, failure) -> {
+                    if (failure == null) {
+                        protection.onListing(listed);
+                    } else {
+                        protection.onFailure(Causes.of(failure));
+                    }
+                }));
         this.users = new Listing<>(
                 "SCRAM users",
                 "DESCRIBE",
@@ -114,6 +123,10 @@ public final class SourceAccounts {
                         .filter(Acl::isUser)
                         .forEach(principal -> renamed.putIfAbsent(SourceLogins.userOf(principal), mechanisms)));
         return renamed;
+    }
+
+    public SourceProtection protection() {
+        return protection;
     }
 
     CompletableFuture<Optional<SourceAcls>> listAcls() {
@@ -178,7 +191,7 @@ public final class SourceAccounts {
                 : Optional.empty();
     }
 
-    private static LoginMethod ownMethod(MirrorContext mirror) {
+    static LoginMethod ownMethod(MirrorContext mirror) {
         return LoginMethod.ofClient(
                 String.join(",", mirror.config().bootstrapServers()),
                 mirror.config().security());
@@ -233,7 +246,7 @@ public final class SourceAccounts {
 
     private SourceLogins logins(List<String> topics, List<Notice> unread, boolean failedOver) {
         LocalAcls local = mirror.cluster().acls();
-        DestinationAcls destination = local.hasAuthorizer() ? local.snapshot() : null;
+        DestinationAcls destination = local.hasAuthorizer() ? local.snapshot().seenBy(mirror.name()) : null;
         Set<Acl> source = sourceAcls(destination);
         Set<String> grantees = source == null ? null : SourceLogins.granteesOf(source, topics, false);
         return new SourceLogins(
@@ -253,7 +266,7 @@ public final class SourceAccounts {
                 ownName(cluster),
                 unread,
                 failedOver,
-                destination == null
+                destination == null || (sourceHasNoLogins() && admitsAnonymous(mirror, destination))
                         ? List.of()
                         : unusableTopics(
                                 mirror,
@@ -273,15 +286,26 @@ public final class SourceAccounts {
         return SourceLogins.Denied.of(both, topics, mirror.config().syncs().principals());
     }
 
+    private boolean sourceHasNoLogins() {
+        return methods.value != null
+                && !methods.value.isEmpty()
+                && methods.value.stream().noneMatch(LoginMethod::authenticates);
+    }
+
     /** If the mirror reads the source without a login, so may the applications. They then need no ACL if such clients are super users. */
+    private static boolean admitsAnonymous(MirrorContext mirror, DestinationAcls destination) {
+        return !ownMethod(mirror).authenticates()
+                && destination.superUsers().contains(KafkaPrincipal.ANONYMOUS.toString());
+    }
+
+    /** An application that logs in is no super user, whatever the others are. */
     static List<MirrorFinding> unusableTopics(
             MirrorContext mirror,
             SourceCluster cluster,
             DestinationAcls destination,
             Set<Acl> source,
             Collection<String> topics) {
-        return !ownMethod(mirror).authenticates()
-                        && destination.superUsers().contains(KafkaPrincipal.ANONYMOUS.toString())
+        return admitsAnonymous(mirror, destination) && !mirror.cluster().acls().offersLogins()
                 ? List.of()
                 : UnusableTopics.find(destination, source, topics, principal -> isExempt(mirror, cluster, principal));
     }

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  * @param withoutAcls open to everyone on the destination, and without ACLs on the source too
  * @param superUsers all of the destination's
  * @param deniedSuperUsers the source's DENYs that name one of them
- * @param otherTopics this mirror's wildcard and prefixed ALLOWs that also cover a topic from elsewhere, with the first such topic
+ * @param otherTopics this mirror's wildcard and prefixed ALLOWs that also cover a topic of no mirror, with the first such topic
  * @param ineffective the source's ACLs for groups and roles, which match no client; of the DENYs, those that would restrict an ALLOW
  */
 public record AccessComparison(
@@ -179,10 +179,7 @@ public record AccessComparison(
     private static SortedMap<Acl, String> otherTopics(DestinationAcls destination, AclScope scope) {
         TreeMap<String, DestinationAcls.Topic> others = new TreeMap<>(destination.topics());
         others.keySet().removeAll(scope.topics());
-        others.values()
-                .removeIf(topic -> topic.mirror() != null
-                        && (topic.mirror().equals(scope.mirror())
-                                || destination.isOfSource(topic.mirror(), scope.sourceClusterId())));
+        others.values().removeIf(topic -> topic.mirror() != null);
         SortedMap<Acl, String> opened = new TreeMap<>();
         for (Acl acl : destination.ownedBy(scope.mirror())) {
             Set<String> owners = destination.owners().get(acl);
@@ -190,8 +187,6 @@ public record AccessComparison(
             if (wide && !acl.denies() && !owners.contains(AclOwners.MANUAL)) {
                 Optional<String> first = others.tailMap(acl.isPrefixed() ? acl.name() : "").entrySet().stream()
                         .takeWhile(topic -> acl.covers(topic.getKey()))
-                        .filter(topic -> topic.getValue().mirror() == null
-                                || !owners.contains(topic.getValue().mirror()))
                         .map(Map.Entry::getKey)
                         .findFirst();
                 first.ifPresent(topic -> opened.put(acl, topic));

@@ -2,6 +2,7 @@ package io.kagami.mirror.sync.acls.core;
 
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclOwners;
+import io.kagami.protocol.acl.AclResource;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -51,6 +52,30 @@ public record DestinationAcls(
         Topic topic = topics.get(name);
         String source = topic == null || !topic.mirrored() ? null : sources.get(topic.mirror());
         return source != null && sourceClusterId != null && !source.equals(sourceClusterId);
+    }
+
+    /**
+     * Adds the source of a mirror that is only planned.
+     *
+     * @param sourceClusterId null if it is not known
+     */
+    public DestinationAcls withSource(String mirror, String sourceClusterId) {
+        Map<String, String> all = new HashMap<>(sources);
+        all.computeIfAbsent(mirror, planned -> sourceClusterId);
+        return new DestinationAcls(superUsers, allowIfNoAcl, owners, topics, all);
+    }
+
+    /** The ACLs as they apply to the topics of this mirror. There, another source's ALLOW grants nothing, but the topic counts as having ACLs. */
+    public DestinationAcls seenBy(String mirror) {
+        Map<Acl, Set<String>> seen = new HashMap<>();
+        owners.forEach((acl, names) -> {
+            boolean foreign = acl.type() == AclResource.TOPIC
+                    && !acl.denies()
+                    && !AclOwners.speakFor(names, mirror, sources::get);
+            seen.computeIfAbsent(foreign ? SourceAcls.withoutHost(acl) : acl, first -> new HashSet<>())
+                    .addAll(names);
+        });
+        return new DestinationAcls(superUsers, allowIfNoAcl, seen, topics, sources);
     }
 
     /** The ACLs after these changes. */

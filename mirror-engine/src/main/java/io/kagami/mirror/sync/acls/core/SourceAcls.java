@@ -55,7 +55,7 @@ public record SourceAcls(String clusterId, Set<Acl> acls, List<Acl> ignored, int
         return !acl.denies() && AclHosts.isRange(acl.host());
     }
 
-    private static Acl withoutHost(Acl acl) {
+    static Acl withoutHost(Acl acl) {
         return new Acl(
                 acl.type(),
                 acl.name(),
