@@ -52,6 +52,7 @@ class PlanIT {
             Fill.create(kagami.bootstrap(), "clash", 1, Map.of());
             Path config = source.scramClient("SASL_SSL", "mirror")
                     .with("groups.include", "")
+                    .with("acls.exclude", "*")
                     .with("kept.retention.ms", "604800000")
                     .write(source.dir());
             String plan = "--plan --mirror prod --mirror-config " + config + " --topics ";
@@ -76,7 +77,6 @@ class PlanIT {
             source.awaitMetadata();
             assertThat(kagami.mirrors((plan + "healthy").split(" ")).ok().out())
                     .contains("No problems found.")
-                    .containsPattern("Warnings:\\s+ACLS: .*\\R\\R")
                     .doesNotContain("Not checked");
 
             kagami.mirrors("--create", "--mirror", "prod", "--mirror-config", config.toString())
@@ -85,12 +85,8 @@ class PlanIT {
                     .contains(StatusCode.TOPIC_DENIED.of("READ").text());
             kagami.startTopics("prod", "healthy");
             Eventually.mirrored(SOON, source.plaintext(), kagami.bootstrap(), List.of("healthy"));
-            assertThat(fails("--verify --mirror prod"))
-                    .containsPattern("healthy +1 +1 +\\d+ +yes")
-                    .contains("ACLS: "
-                            + StatusCode.ACLS_NOT_ENFORCED
-                                    .of("the source has ACLs")
-                                    .text());
+            assertThat(kagami.mirrors("--verify", "--mirror", "prod").ok().out())
+                    .containsPattern("healthy +1 +1 +\\d+ +yes");
             assertThat(Canary.findIn(kagami.log())).isEmpty();
             assertAdviceOnTheCut(source);
         }
@@ -111,6 +107,7 @@ class PlanIT {
 
         Path config = source.scramClient("SASL_SSL", "mirror")
                 .with("failover.consistent", "true")
+                .with("acls.exclude", "*")
                 .write(source.dir());
         String[] plan = ("--plan --mirror cut --mirror-config " + config + " --topics paid").split(" ");
         String offsets = StatusCode.CUT_DENIED.of("__consumer_offsets").cause();

@@ -180,12 +180,12 @@ public enum MirrorKey {
             "acls.include",
             "*",
             ConfigDef.Type.STRING,
-            "ACLs to sync, as rules `resourceType;resourceName;operation;permissionType;principal` separated by `||`."),
+            "ACLs to sync, as rules `resourceType;resourceName;operation;permissionType;principal;host` separated by `||`."),
     ACLS_EXCLUDE(
             "acls.exclude",
             "",
             ConfigDef.Type.STRING,
-            "ACLs that are neither added nor deleted, in the syntax of acls.include. `*` turns the ACL sync off."),
+            "ACLs that are neither added nor deleted, in the syntax of acls.include. `*` turns the ACL sync off, and lets a cluster without an authorizer copy a protected source."),
     PRINCIPAL_MAP(
             "acls.principal.map",
             "",

@@ -461,17 +461,12 @@ public final class ReadinessCheck {
             add(Severity.ERROR, FindingKind.SYNC, StatusCode.SYNC_PENDING.of(sync.name()));
         }
         for (Notice notice : sync.details().differences()) {
-            if (notice.is(StatusCode.ACLS_WITHOUT_EFFECT)) {
+            if (notice.is(StatusCode.ACLS_WITHOUT_EFFECT) || notice.is(StatusCode.ACLS_NOT_ENFORCED)) {
                 add(Severity.ERROR, FindingKind.ACLS, notice);
             } else {
                 add(Severity.WARNING, FindingKind.SYNC, notice.with("sync", sync.name()));
             }
         }
-        // A source without ACLs can still restrict the clients that log in.
-        sync.details().warnings().stream()
-                .filter(notice -> notice.is(StatusCode.ACLS_NOT_ENFORCED)
-                        && mirror.config().isSecured())
-                .forEach(notice -> add(Severity.WARNING, FindingKind.ACLS, notice));
     }
 
     private void add(Severity severity, FindingKind kind, Notice notice) {

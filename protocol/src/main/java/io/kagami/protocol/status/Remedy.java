@@ -139,7 +139,9 @@ public enum Remedy {
     SYNC_QUOTAS("Set them on the destination, or set the mirror config quotas.sync=true"),
     SET_QUOTAS("Set the intended quotas on the destination with kafka-configs.sh"),
     SET_CONFIGS("Set the intended values with `kagami configs alter ...`"),
-    SET_AUTHORIZER("Set authorizer.class.name"),
+    SET_AUTHORIZER(
+            "Require logins and set authorizer.class.name; the start command prints the lines, and docs/operate/security.md explains them."
+                    + " To accept that every client can read the copies, set the mirror config acls.exclude=*"),
     INCLUDE_ACLS("Select them with acls.include and acls.exclude"),
     MAP_PRINCIPALS(
             "Name the logins of its members in the mirror config acls.principal.map; see docs/mirror/sources.md"),

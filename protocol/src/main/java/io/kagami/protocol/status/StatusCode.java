@@ -1502,9 +1502,6 @@ public enum StatusCode {
             DIFFERS,
             "producers on this cluster have written {records} records within the last minute",
             Remedy.MOVE_BACK),
-    FORWARD_UNPROTECTED(
-            DIFFERS,
-            "this cluster has no authorizer, so every client that can connect may write to the source's topic"),
     FORWARD_DENIED(DIFFERS, "the source denies the mirror's principal {operation} on {resource}", Remedy.GRANT_WRITE),
     FORWARD_UNAVAILABLE(
             DIFFERS, "writes cannot be forwarded< in partition {partitions}>: {reason}", Remedy.REPAIR_OR_STOP),

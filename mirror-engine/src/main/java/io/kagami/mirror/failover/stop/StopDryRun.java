@@ -214,6 +214,9 @@ final class StopDryRun {
                     assessment.gaps().forecast(topic.name()),
                     forwarded));
         }
+        if (!assessment.admitted().isEmpty()) {
+            syncs.accessDifferences().forEach(stop.operation()::warn);
+        }
         findings.warnings().forEach(stop.operation()::warn);
         forecast.warnings().forEach(stop.operation()::warn);
         stop.finish(assessment.names());
@@ -325,8 +328,9 @@ final class StopDryRun {
         if (offsetsAgeMs != null && !drain) {
             facts.add(ReceiptText.offsetsAge(offsetsAgeMs));
         }
-        List<Notice> differences = assessor.differences(
-                topic, statuses, defects, cut != null, view.metadata().isEmpty());
+        List<Notice> differences = new ArrayList<>(assessor.differences(
+                topic, statuses, defects, cut != null, view.metadata().isEmpty()));
+        differences.removeAll(syncs.accessDifferences()); // The operation reports them once.
         if (!differences.isEmpty()) {
             String text = "as of the last sync" + (drain ? " (a drain syncs again)" : "") + ": "
                     + differences.stream().map(ReceiptDraft::text).collect(Collectors.joining("; "));
