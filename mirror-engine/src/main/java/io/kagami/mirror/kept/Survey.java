@@ -86,8 +86,8 @@ record Survey(
         return flow.within(FILES_TIMEOUT_MS, flow.on(files.list(mirror.name(), previous)), late)
                 .thenCompose(listing -> {
                     List<LocalTopic> topics = List.copyOf(mirror.cluster().topicsOf(mirror.name()));
-                    return leaders.statuses(
-                                    topics.stream().map(LocalTopic::name).toList())
+                    return leaders.settledStatuses(
+                                    topics.stream().map(LocalTopic::name).toList(), part -> false)
                             .thenCompose(statuses -> {
                                 List<String> asked = topics.stream()
                                         .filter(topic -> logs.needsSource(topic, statuses.of(topic.name())))

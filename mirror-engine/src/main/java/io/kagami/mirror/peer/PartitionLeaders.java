@@ -50,6 +50,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.LongUnaryOperator;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -185,6 +186,12 @@ public final class PartitionLeaders {
         });
     }
 
+    /** A leader's response for a log that it has not opened yet. An inspection is then repeated. */
+    public static Refused notOpen(MirrorPartition id) {
+        return new Refused(
+                Errors.NOT_LEADER_OR_FOLLOWER.code(), "the log of " + id + " is offline, or its leader is changing");
+    }
+
     private Refused noLeader(List<MirrorPartition> partitions) {
         String remedy = mirror.leadership().leaderRemedy(partitions);
         return new Refused(
@@ -213,6 +220,20 @@ public final class PartitionLeaders {
     /** @param patienceMs a slow leader gets at least this long */
     public CompletableFuture<StatusSnapshot> statuses(Collection<String> topics, long patienceMs) {
         return statuses(topics, List.of(), usualMs -> Math.max(usualMs, patienceMs));
+    }
+
+    /** Waits for the next leader of a partition whose leader has just failed, and while any status is {@code pending}. */
+    public CompletableFuture<StatusSnapshot> settledStatuses(
+            Collection<String> topics, Predicate<PartitionStatus> pending) {
+        long deadlineMs = mirror.executor().elapsedMs() + LEADER_CHANGE_MS;
+        Predicate<PartitionStatus> waits = part ->
+                part.isUnknown() ? mirror.leadership().leader(part.id()) != Leadership.NONE : pending.test(part);
+        return statuses(topics).thenCompose(first -> mirror.flow()
+                .iterate(
+                        first,
+                        last -> mirror.executor().elapsedMs() >= deadlineMs
+                                || last.all().noneMatch(waits),
+                        last -> mirror.flow().delay(Flow.RETRY_MS).thenCompose(due -> statuses(topics))));
     }
 
     /** Also gets the notes of brokers that lead none of the partitions: they must be able to connect before they are elected. */
@@ -412,9 +433,8 @@ public final class PartitionLeaders {
     /** See {@link LeaderCalls#countRemovals}. Fails if a leader does. */
     public CompletableFuture<RemovalCount> countRemovals(
             Map<MirrorPartition, Long> sourceStarts, Map<String, String> configs) {
-        return call(
+        return inspect(
                         List.copyOf(sourceStarts.keySet()),
-                        WORK_TIMEOUT_MS,
                         (peer, led) -> peer.countRemovals(
                                 led.stream().collect(Collectors.toMap(id -> id, sourceStarts::get)), configs))
                 .thenCompose(PartitionLeaders::values)

@@ -83,6 +83,7 @@ public enum Remedy {
             new Destructive(
                     "If applications stay here, run `kagami bucket take-over`", "resumes retention and compaction")),
     FAIL_OVER_WITHOUT_CUT("A failover with --covered-offsets needs no cut"),
+    RESTORE_LEADER("Bring its leader back, and repeat the command. A failover with --covered-offsets needs no cut"),
     ABANDON_CUT("To release the others without the guarantee, repeat the failover with --force and --covered-offsets"),
     KEEP_CUT(
             "Set the mirror config failover.mode=consistent, and allow the mirror's principal READ on __consumer_offsets and __transaction_state"),
@@ -295,7 +296,8 @@ public enum Remedy {
                     "Otherwise push it with --recreate",
                     "deletes the target's topic and leaves its own records only in salvage files")),
     GRANT_WRITE("Add that ACL on the source"),
-    REPAIR_OR_STOP("Fix the cause, or run `kagami mirrors failover NAME --topics TOPICS` if the source is lost"),
+    REPAIR_OR_STOP(
+            "Fix the cause, such as a node that is down. Only if the source is lost, run `kagami mirrors failover NAME --topics TOPICS`"),
     AWAIT_VOTER(
             "A running controller becomes a voter by itself; stop no other voter until then."
                     + " If this persists, check that the node runs with the controller role, and that all voters run this release"),

@@ -111,7 +111,7 @@ public enum StatusCode {
             Remedy.FAIL_OVER_WITHOUT_CUT),
     CUT_LOG_CLEANED(DIFFERS, "retention or compaction has passed the cut in {partition}", Remedy.FAIL_OVER_WITHOUT_CUT),
     CUT_LOG_UNREADABLE(
-            DIFFERS, "the log of {partition} cannot be compared with the cut: {reason}", Remedy.FAIL_OVER_WITHOUT_CUT),
+            DIFFERS, "the log of {partition} cannot be compared with the cut: {reason}", Remedy.RESTORE_LEADER),
     CUT_NOT_REACHED(
             DIFFERS,
             "no partition becomes writable before these have reached the cut: {partitions}",

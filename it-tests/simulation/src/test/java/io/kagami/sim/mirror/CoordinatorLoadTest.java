@@ -1,6 +1,5 @@
 package io.kagami.sim.mirror;
 
-import static io.kagami.sim.mirror.MirrorWorld.MIRROR;
 import static io.kagami.sim.mirror.MirrorWorld.simulate;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -84,8 +83,7 @@ class CoordinatorLoadTest {
 
     /** Delays all that a leader sends to the coordinator, and returns the coordinator. */
     private static Node slowDownLeader(MirrorWorld world, int delayMs) {
-        Node coordinator = world.world.node(
-                world.auditor.image().coordinatorShard(MIRROR).orElseThrow().leader());
+        Node coordinator = world.coordinator();
         Node slow = Stream.of(world.leader("t0", 0), world.leader("t0", 1))
                 .filter(node -> node != coordinator)
                 .findFirst()

@@ -156,11 +156,7 @@ class MirrorCrashTest {
             SourceLog log = mirrored(world);
             world.setTopicConfig("t1", "min.insync.replicas", "2");
             // Below min ISR, a new coordinator could not load its state, and would accept no command.
-            int coordinator = world.auditor
-                    .image()
-                    .coordinatorShard(MirrorWorld.MIRROR)
-                    .orElseThrow()
-                    .leader();
+            int coordinator = world.coordinator().id();
             int other = Stream.of(1, 2, 3)
                     .filter(id ->
                             id != coordinator && id != world.leader("t1", 0).id())

@@ -9,6 +9,7 @@ import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.peer.LeaderCalls;
+import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
@@ -62,14 +63,11 @@ final class ExistingLogCheck {
         open = partitions.size();
         for (int p : partitions) {
             MirrorPartition id = new MirrorPartition(mirror.name(), topic.name(), topic.topicId(), p);
-            Optional<Position> at = mirror.local().position(id);
-            if (at.isEmpty()) {
-                problems.add("the destination log of partition " + p + " is not open");
-                finishedOne();
-            } else if (at.get().endOffset() == 0 || (at.get().isEmpty() && !restores())) {
+            Position at = mirror.local().position(id).orElseThrow(() -> PartitionLeaders.notOpen(id));
+            if (at.endOffset() == 0 || (at.isEmpty() && !restores())) {
                 finishedOne();
             } else {
-                check(id, at.get(), bound(mirror, source, id, sourceMemory.get(p)));
+                check(id, at, bound(mirror, source, id, sourceMemory.get(p)));
             }
         }
     }

@@ -17,7 +17,7 @@ import io.kagami.mirror.cut.core.PartitionCut;
 import io.kagami.mirror.cut.core.PieceScan;
 import io.kagami.mirror.cut.core.TailScan;
 import io.kagami.mirror.peer.LeaderCalls.Scan;
-import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.platform.Tasks;
@@ -32,7 +32,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -193,8 +192,7 @@ public final class CutLogs {
                 .map(LeaderLog::view)
                 .orElse(null);
         if (view == null) {
-            return CompletableFuture.failedFuture(
-                    new Refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "its log is offline, or its leader is changing"));
+            return CompletableFuture.failedFuture(PartitionLeaders.notOpen(id));
         }
         long endOffset = mirroredEnd < 0 ? view.endOffset() : mirroredEnd;
         // Nothing holds back the cleaning of a log that was created after the cut. That matters only if it has a commit

@@ -9,18 +9,15 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.Verdict;
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.operation.TopicResults;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.PartitionLeaders;
-import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.source.WriteAccess;
 import io.kagami.mirror.status.ForwardStatus;
 import io.kagami.mirror.status.PartitionStatus;
-import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -118,7 +115,7 @@ public record ForwardCommand(
     }
 
     private CompletableFuture<Map<String, Notice>> refusals(List<String> topics) {
-        return measuredStatuses(topics).thenCompose(statuses -> {
+        return leaders.settledStatuses(topics, ForwardCommand::awaitsFirstFetch).thenCompose(statuses -> {
             Map<String, Notice> refusals = new HashMap<>();
             statuses.all().forEach(part -> {
                 String problem = part.isUnknown()
@@ -151,21 +148,8 @@ public record ForwardCommand(
         });
     }
 
-    /** A partition that has just started, or whose leader is changing, has no lag until a fetch response. That says nothing about the source. */
-    private CompletableFuture<StatusSnapshot> measuredStatuses(List<String> topics) {
-        long deadlineMs = mirror.executor().elapsedMs() + ForwardStatus.LAG_MS_MAX;
-        return leaders.statuses(topics).thenCompose(first -> mirror.flow()
-                .iterate(
-                        first,
-                        statuses -> mirror.executor().elapsedMs() >= deadlineMs
-                                || statuses.all().noneMatch(this::awaitsFirstFetch),
-                        statuses -> mirror.flow().delay(Flow.RETRY_MS).thenCompose(due -> leaders.statuses(topics))));
-    }
-
-    private boolean awaitsFirstFetch(PartitionStatus part) {
-        if (part.isUnknown()) {
-            return mirror.leadership().leader(part.id()) != Leadership.NONE;
-        }
+    /** A partition that has just started has no lag until a fetch response. That says nothing about the source. */
+    private static boolean awaitsFirstFetch(PartitionStatus part) {
         return part.reportedPhase() == Phase.MIRRORING
                 && part.fetch().lag() < 0
                 && part.fetch().caughtUpAtMs() < 0;

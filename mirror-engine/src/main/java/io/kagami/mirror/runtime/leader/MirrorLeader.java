@@ -437,9 +437,6 @@ public final class MirrorLeader implements LeaderCalls {
     @Override
     public CompletionStage<TruncationPreview> previewTruncation(
             Topic topic, List<MirrorPartition> ids, Set<Permit> permits, List<KnownCommon.Memory> sourceMemory) {
-        if (ids.stream().anyMatch(id -> mirror.local().position(id).isEmpty())) {
-            throw new Refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "its log is offline, or its leader is changing");
-        }
         List<Integer> numbers = ids.stream().map(MirrorPartition::partition).toList();
         return Stages.branch(
                 shared.source().sharedMetadata(List.of(topic.name())).thenCompose(metadata -> mirror.flow()
