@@ -247,12 +247,16 @@ class RecoverCommandTest {
         produce("everywhere");
         produce("elsewhere");
         assertThat(recover(1, "--yes")).as("while the node runs").isEqualTo(StorageTool.FAILED);
+        stop(2);
+        Map<Path, Integer> stopped = checksums(2);
+        assertThat(recover(2, "--yes")).as("while the quorum runs").isEqualTo(StorageTool.FAILED);
+        assertThat(checksums(2)).isEqualTo(stopped);
+        stop(3);
+        // A stopping node closes its listeners before its metadata log, which can therefore get its fencing. The
+        // survivor must stay in the ISR.
         stop(1);
         appendUncommittedMoveToNode1(moving);
         Map<Path, Integer> before = checksums(1);
-        assertThat(recover(1, "--yes")).as("while the quorum runs").isEqualTo(StorageTool.FAILED);
-        stop(2);
-        stop(3);
         assertThat(recover(1, "--survivors", "9", "--yes")).isEqualTo(StorageTool.FAILED);
         assertThat(recover(1)).isEqualTo(StorageTool.OK);
         assertThat(output.toString(StandardCharsets.UTF_8))
