@@ -57,7 +57,13 @@ final class KagamiSourceReader {
                 directories,
                 clean,
                 new SourceCatalog(
-                        state.clusterId(), topics, Set.of(), state.nextProducerId(), brokerConfigs(), notes()),
+                        state.clusterId(),
+                        topics,
+                        Set.of(),
+                        state.nextProducerId(),
+                        brokerConfigs(),
+                        state.security().acls().stream().findAny().isPresent(),
+                        notes()),
                 logs);
     }
 

@@ -25,11 +25,15 @@ final class OldDefaults {
 
     private OldDefaults() {}
 
-    /** @throws AdoptionFailed when the file cannot be read */
+    /**
+     * Returns the keys of the topic defaults and of the authorizer.
+     *
+     * @throws AdoptionFailed when the file cannot be read
+     */
     static Map<String, String> read(Path file) {
         try {
             // Other keys may refer to secrets that only the old broker can resolve.
-            return PropertiesFile.readSelected(file, OldDefaults::setsTopicDefault);
+            return PropertiesFile.readSelected(file, key -> setsTopicDefault(key) || OldAccess.isKey(key));
         } catch (InvalidConfig e) {
             throw new AdoptionFailed("cannot read the old configuration: " + e.getMessage(), e);
         }

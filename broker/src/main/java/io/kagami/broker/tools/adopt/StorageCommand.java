@@ -92,7 +92,13 @@ public final class StorageCommand {
             throw new AdoptionFailed(target + " is already this broker's log directory");
         }
         Way way = options.move() || inPlace ? Way.MOVE : Way.COPY;
-        AdoptionPlan plan = AdoptionPlan.make(source.catalog(), source.logs(), inherited(source), new Destination());
+        Map<String, String> oldConfig = options.oldConfig() == null ? Map.of() : OldDefaults.read(options.oldConfig());
+        AdoptionPlan plan =
+                AdoptionPlan.make(source.catalog(), source.logs(), inherited(source, oldConfig), new Destination());
+        if (!plan.empty() && OldAccess.isRestricted(source.catalog(), oldConfig)) {
+            OldAccess.requireClosed(config);
+            notes.add("No ACL is adopted. Add the applications' rights with kagami acls add.");
+        }
         print(source, plan, way);
         if (plan.empty()) {
             out.println("There is nothing to adopt.");
@@ -118,15 +124,13 @@ public final class StorageCommand {
         return OK;
     }
 
-    private Map<String, String> inherited(Source source) {
-        Map<String, String> old = new HashMap<>();
+    private Map<String, String> inherited(Source source, Map<String, String> oldConfig) {
+        Map<String, String> old = new HashMap<>(oldConfig);
         if (options.oldConfig() == null) {
             notes.add("Topic defaults in the source broker's server.properties (log.retention.*, log.cleanup.policy,"
                     + " ...) are not stored in its log directories. If they differ from those in "
                     + options.config()
                     + ", pass that file with --old-config. Otherwise retention may delete data that the source kept.");
-        } else {
-            old.putAll(OldDefaults.read(options.oldConfig()));
         }
         old.putAll(source.catalog().brokerConfigs());
         Map<String, String> inherited = OldDefaults.differing(old, config.topicDefaults());

@@ -18,6 +18,7 @@ import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PointRecovery;
 import io.kagami.broker.metadata.core.Registration;
 import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.tools.command.AuthorizerLines;
 import io.kagami.broker.tools.command.StorageTool;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.credentials.MirrorCredentials;
@@ -70,6 +71,7 @@ final class RecoverBucket extends BucketOptions.Recover implements BucketCommand
         PointState opened = open(point, config);
         ClusterState state = opened.state();
         Isolation.requireApart(config, state, session.points().clusters());
+        requireAuthorizer(config, state);
         String clusterId = Objects.requireNonNullElseGet(
                 config.clusterId(), () -> Platform.current().randomUuid().toString());
         Map<String, String> defaults = OriginalDefaults.differing(point.topicDefaults(), state, config.topicDefaults());
@@ -128,6 +130,15 @@ final class RecoverBucket extends BucketOptions.Recover implements BucketCommand
             if (!logs.inherited().isEmpty()) {
                 report.dependsOn(Points.inheritedPinName(prefix));
             }
+        }
+    }
+
+    private static void requireAuthorizer(BrokerConfig config, ClusterState original) {
+        if (config.security().authorizer().isEmpty()
+                && original.security().acls().stream().findAny().isPresent()) {
+            throw new CommandRefused(
+                    "The point has ACLs, but the server file has no authorizer, so every client could read"
+                            + " and change every topic. " + AuthorizerLines.REMEDY);
         }
     }
 

@@ -57,10 +57,6 @@ record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery m
                         .sorted()
                         .map(Printable::of)
                         .toList());
-        if (config.security().authorizer().isEmpty()
-                && point.security().acls().stream().findAny().isPresent()) {
-            print("Note: The point has ACLs, which the node enforces only with authorizer.class.name.");
-        }
         if (!metadata.frozen() && BucketConfig.of(config).isEmpty()) {
             print("Note: The server file has no bucket.url, so the new standby has no backup.");
         }

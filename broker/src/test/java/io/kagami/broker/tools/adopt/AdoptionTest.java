@@ -24,6 +24,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -436,6 +438,51 @@ class AdoptionTest {
                 .contains(
                         "In t-2 a transaction of producer id 77 is open from offset 5 on, since 1970-01-01T00:00:01Z",
                         "until the transaction completes or times out");
+    }
+
+    private void assertNeedsAClosedBroker(String... args) throws IOException {
+        String open = Files.readString(config);
+        Ran refused = run(args);
+        assertThat(refused.code()).isEqualTo(1);
+        String closed = open
+                + refused.err()
+                        .lines()
+                        .filter(line -> line.matches(" +[a-z.]+=.*"))
+                        .collect(Collectors.joining("\n"));
+        Files.writeString(config, closed + "\nallow.everyone.if.no.acl.found=true");
+        assertThat(run(args).code()).isEqualTo(1);
+        assertThat(target).doesNotExist();
+
+        Files.writeString(config, closed);
+        Ran adopted = run(args);
+        assertThat(adopted.code()).as(adopted.err()).isZero();
+        assertThat(target.resolve("t-0")).isNotEmptyDirectory();
+    }
+
+    @Test
+    void theTopicsOfAKafkaWithAclsNeedAClosedBroker() throws IOException {
+        Path log = source.resolve(METADATA).resolve("00000000000000000000.log");
+        long endOffset = KafkaMetadataReader.read(source.resolve(METADATA), true, value -> {})
+                .endOffset();
+        byte[] aclRecord = {1, 18, 0};
+        Files.write(
+                log,
+                bytes(new BatchBuilder(Codec.NONE)
+                        .baseOffset(endOffset)
+                        .leaderEpoch(99)
+                        .append(1_000, null, aclRecord)
+                        .build()),
+                StandardOpenOption.APPEND);
+        assertNeedsAClosedBroker("--yes");
+    }
+
+    @Test
+    void anOldAuthorizerThatDeniesByDefaultNeedsAClosedBroker() throws IOException {
+        Path old = dir.resolve("server.properties");
+        Files.writeString(old, "authorizer.class.name=a.Custom\nallow.everyone.if.no.acl.found=true");
+        assertThat(run("--old-config", old.toString()).code()).isZero();
+        Files.writeString(old, "authorizer.class.name=a.Custom");
+        assertNeedsAClosedBroker("--old-config", old.toString(), "--yes");
     }
 
     @Test

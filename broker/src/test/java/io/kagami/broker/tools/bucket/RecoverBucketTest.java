@@ -22,6 +22,7 @@ import io.kagami.broker.metadata.core.Freeze;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.Registration;
 import io.kagami.broker.metadata.core.ReplicationChange.BrokerRegistered;
+import io.kagami.broker.metadata.core.SecurityChange.AclsChanged;
 import io.kagami.broker.metadata.core.SecurityChange.CredentialsChanged;
 import io.kagami.broker.metadata.core.Truncation;
 import io.kagami.broker.partition.CheckedBatches;
@@ -40,6 +41,8 @@ import io.kagami.log.LogView;
 import io.kagami.log.StartDigest;
 import io.kagami.log.core.ProducerIdRange;
 import io.kagami.log.disk.FileDisk;
+import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.command.Times;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
@@ -67,6 +70,9 @@ import java.util.function.Function;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -391,6 +397,29 @@ class RecoverBucketTest {
         backup.point();
         recover(option);
         assertThat(output.toString(StandardCharsets.UTF_8)).contains(advised).doesNotContain(omitted);
+    }
+
+    @Test
+    void aPointWithAclsNeedsAnAuthorizer() throws IOException {
+        Acl acl = new Acl(
+                AclResource.TOPIC,
+                "orders",
+                PatternType.LITERAL,
+                "User:app",
+                "*",
+                AclOperation.READ,
+                AclPermissionType.ALLOW);
+        backup.apply(new AclsChanged("", List.of(acl), List.of()));
+        backup.point();
+        assertRefusedUntouched();
+        assertRefusedUntouched("--dry-run");
+
+        newNode(output.toString(StandardCharsets.UTF_8)
+                .lines()
+                .filter(line -> line.matches(" +[a-z.]+=.*"))
+                .toArray(String[]::new));
+        recover();
+        assertThat(metadata().security().acls().stream()).containsExactly(acl);
     }
 
     @Test

@@ -26,8 +26,10 @@ public final class KafkaMetadata {
     private static final Map<Integer, String> TOLD = Map.of(
             10, "delegation tokens",
             11, "SCRAM credentials",
-            14, "client quotas",
-            18, "ACLs");
+            14, "client quotas");
+
+    private static final int ACL_ADDED = 18;
+    private static final int ACL_REMOVED = 19;
 
     private record Partition(
             int leaderEpoch,
@@ -54,6 +56,7 @@ public final class KafkaMetadata {
     private final Set<Uuid> removed = new HashSet<>();
     private final TreeSet<String> told = new TreeSet<>();
     private long nextProducerId;
+    private long acls;
     private final MetadataTransactions transactions = new MetadataTransactions(this::apply);
 
     /** @throws IllegalArgumentException when the record contradicts those before it */
@@ -83,6 +86,10 @@ public final class KafkaMetadata {
             forgetEligible(r.topic());
         } else if (record instanceof ProducerIdsTaken r) {
             nextProducerId = Math.max(nextProducerId, r.nextProducerId());
+        } else if (record instanceof Foreign r && r.type() == ACL_ADDED) {
+            acls++;
+        } else if (record instanceof Foreign r && r.type() == ACL_REMOVED) {
+            acls--;
         } else if (record instanceof Foreign r && TOLD.containsKey(r.type())) {
             told.add(TOLD.get(r.type()));
         }
@@ -177,6 +184,6 @@ public final class KafkaMetadata {
             notes.add("The old broker has dynamic configs: " + String.join(", ", ofBroker.keySet())
                     + ". Topic defaults among them are imported; the others are not.");
         }
-        return new SourceCatalog(clusterId, topics, Set.copyOf(removed), nextProducerId, ofBroker, notes);
+        return new SourceCatalog(clusterId, topics, Set.copyOf(removed), nextProducerId, ofBroker, acls > 0, notes);
     }
 }

@@ -13,6 +13,7 @@ import org.apache.kafka.common.Uuid;
  * @param removed ids of topics that the metadata says were deleted; those deleted before its oldest record are not known
  * @param nextProducerId first producer id that its cluster has not handed out
  * @param brokerConfigs configs of the broker that its metadata sets, which win over its configuration file
+ * @param hasAcls whether its cluster has any ACL
  * @param notes sentences on what its metadata holds beside topics and is not taken over
  */
 public record SourceCatalog(
@@ -21,6 +22,7 @@ public record SourceCatalog(
         Set<Uuid> removed,
         long nextProducerId,
         Map<String, String> brokerConfigs,
+        boolean hasAcls,
         List<String> notes) {
     /** Whether nothing is known of the topic that a directory says it belongs to: neither that it is nor that it was deleted. */
     public boolean stray(SourceLog log) {

@@ -57,7 +57,7 @@ class AdoptionPlanTest {
 
     private AdoptionPlan plan(Map<String, String> inherited) {
         return AdoptionPlan.make(
-                new SourceCatalog("c", topics, removed, 10, Map.of(), List.of()),
+                new SourceCatalog("c", topics, removed, 10, Map.of(), false, List.of()),
                 logs,
                 inherited,
                 new AdoptionPlan.Target() {

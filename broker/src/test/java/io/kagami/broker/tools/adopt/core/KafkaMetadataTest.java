@@ -189,7 +189,9 @@ class KafkaMetadataTest {
         assertThat(topic.partitions()).containsExactly(new SourceCatalog.Partition(5, -1, List.of(1, 2), List.of(1)));
         assertThat(catalog.brokerConfigs()).isEqualTo(Map.of("log.retention.ms", "8"));
         assertThat(catalog.nextProducerId()).isEqualTo(2000);
-        assertThat(catalog.notes()).anyMatch(note -> note.contains("ACLs"));
+        assertThat(catalog.hasAcls()).isTrue();
+        metadata.replay(new KafkaRecord.Foreign(19));
+        assertThat(metadata.catalog("c", 1).hasAcls()).isFalse();
 
         metadata.replay(new EligibleCleared("t"));
         metadata.replay(new PartitionChanged(ID, 0, null, null, KafkaRecord.SAME_LEADER, null, List.of(2)));
