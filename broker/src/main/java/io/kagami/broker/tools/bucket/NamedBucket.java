@@ -11,15 +11,22 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 
 /** Finds the bucket that the options of a subcommand name. */
 record NamedBucket(BucketOptions options) {
-    /** The options override the server file, of which only the bucket's keys need to work on this machine. */
-    BucketConfig config() {
+    /** The {@code cluster.id} of the server file, if it has one. */
+    Optional<String> clusterId() {
+        return Optional.ofNullable(file().get(BrokerKey.CLUSTER_ID.key()))
+                .map(String::strip)
+                .filter(id -> !id.isEmpty());
+    }
+
+    private Map<String, String> file() {
         if (options.config == null && !options.overrides.isEmpty()) {
             throw CommandRefused.usage("--override needs --config FILE");
         }
-        Map<String, String> file = options.config == null
+        return options.config == null
                 ? Map.of()
                 : ServerFile.resolve(
                                 Platform.current().path(options.config),
@@ -27,6 +34,11 @@ record NamedBucket(BucketOptions options) {
                                         .map(ConfigOverride::parse)
                                         .toList())
                         .values();
+    }
+
+    /** The options override the server file, of which only the bucket's keys need to work on this machine. */
+    BucketConfig config() {
+        Map<String, String> file = file();
         return BucketConfig.read(
                         key -> Objects.requireNonNullElse(given(key), file.getOrDefault(key.key(), key.defaultValue())),
                         (key, violation) -> given(key) == null && file.containsKey(key.key())

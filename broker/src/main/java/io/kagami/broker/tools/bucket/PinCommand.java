@@ -57,6 +57,9 @@ final class PinCommand extends BucketOptions.Pin implements BucketCommand.Subcom
     private Points.Pin release(BucketSession session, List<Points.Pin> existing) throws BucketException {
         List<Points.Pin> pins = select(existing, Objects.requireNonNullElse(session.options().cluster, ""));
         Points.Pin pin = pins.get(0);
+        if (session.options().cluster == null && !Points.isReserved(name)) {
+            requireOwn(session, pin.owner());
+        }
         if (Points.isKept(name) && !acceptLoss) {
             throw new CommandRefused(
                     "The pin " + name + " may keep the only copy of " + records(session, pin) + " that the cluster "
@@ -72,6 +75,25 @@ final class PinCommand extends BucketOptions.Pin implements BucketCommand.Subcom
                                 ? session.points().inheritedPinKeys(pin.owner())
                                 : pins.stream().map(Points.Pin::path).toList());
         return pin;
+    }
+
+    /** Clusters that share a bucket may choose the same name, so the name alone does not show whose pin is meant. A reserved one has an ID. */
+    private void requireOwn(BucketSession session, String owner) throws BucketException {
+        Optional<String> named = new NamedBucket(session.options()).clusterId();
+        boolean own = named.isPresent()
+                ? clusterId(owner).equals(named.get())
+                : session.points().clusters().stream()
+                        .allMatch(other -> clusterId(other).equals(clusterId(owner)));
+        if (!own) {
+            throw new CommandRefused("The pin " + name + " belongs to the cluster " + Printable.of(owner)
+                    + named.map(id -> ", but the server file has cluster.id=" + Printable.of(id))
+                            .orElse(", and the bucket has other clusters")
+                    + ". To remove it, add --cluster " + Printable.of(owner));
+        }
+    }
+
+    private static String clusterId(String prefix) {
+        return prefix.replaceFirst("\\.[^.]*$", "");
     }
 
     private static String records(BucketSession session, Points.Pin pin) throws BucketException {

@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -171,6 +172,23 @@ class UpkeepCommandsTest {
         assertThat(((Map<?, ?>) JsonText.read(run(0, "pin drill --off --json"))).get("pinned"))
                 .isEqualTo(false);
         run(1, "pin drill --off");
+    }
+
+    @Test
+    void aPinIsRemovedOnlyFromTheClusterThatIsMeant(@TempDir Path dir) throws IOException {
+        history.run(2, true);
+        run(0, "pin drill");
+        Path staging = Files.writeString(dir.resolve("staging"), "cluster.id=b");
+        assertRefused("pin drill --off --config " + staging);
+
+        new StoredHistory(store, "b.1").run(2, true);
+        assertRefused("pin drill --off");
+        assertRefused("pin drill --off --config " + Files.writeString(dir.resolve("anonymous"), "node.id=1"));
+        run(0, "pin drill --off --config " + staging + " --override cluster.id=a");
+
+        run(0, "pin drill --cluster a");
+        run(0, "pin drill --off --cluster a --config " + staging);
+        assertThat(new Points(store).pins()).isEmpty();
     }
 
     @Test
