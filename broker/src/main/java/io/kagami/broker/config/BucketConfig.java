@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
  * @param endpoint empty for Amazon S3
  * @param credentials an absolute path or {@link #CHAIN}; unused for a directory
  * @param encryption the header {@code x-amz-server-side-encryption} of each upload, or empty
- * @param kmsKeyId empty if the server chooses the key
+ * @param kmsKeyId empty if the bucket or, except on Amazon S3, the server chooses the key
  */
 public record BucketConfig(
         String url,
@@ -99,6 +99,12 @@ public record BucketConfig(
                     encryption.isEmpty() ? BrokerKey.BUCKET_KMS_KEY_ID : BrokerKey.BUCKET_ENCRYPTION,
                     "needs an s3:// URL, because Kagami does not encrypt a directory; remove it, and encrypt the volume");
         }
+        if (config.isAmazon() && config.encryption.startsWith(KMS) && !kmsKeyId.matches("arn:[\\w-]+:kms:.+")) {
+            throw fault.apply(
+                    BrokerKey.BUCKET_KMS_KEY_ID,
+                    "must be the key's whole ARN on Amazon S3, which otherwise takes a key of the writer's account, so that the backup"
+                            + " would be lost with that account; to use the bucket's own key, set neither a key nor an encryption");
+        }
         if (config.historyMs < config.intervalMs) {
             throw fault.apply(BrokerKey.BUCKET_HISTORY, "must be at least bucket.interval.ms=" + config.intervalMs);
         }
@@ -121,6 +127,11 @@ public record BucketConfig(
 
     public boolean isDirectory() {
         return url.startsWith(FILE);
+    }
+
+    private boolean isAmazon() {
+        return url.startsWith(S3)
+                && (endpoint.isEmpty() || endpoint.matches("(?i).*\\.(amazonaws\\.com(\\.cn)?|api\\.aws)(:\\d+)?"));
     }
 
     /** The path of a {@code file:} URL, which is taken literally. */

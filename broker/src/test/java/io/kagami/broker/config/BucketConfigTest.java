@@ -88,6 +88,10 @@ class BucketConfigTest {
     @ParameterizedTest
     @CsvSource({
         "s3://bucket, bucket.encryption=AES256, bucket.kms.key.id=alias/a, bucket.kms.key.id",
+        "s3://bucket, bucket.encryption=aws:kms, '', bucket.kms.key.id",
+        "s3://bucket, bucket.encryption=aws:kms:dsse, bucket.kms.key.id=1234abcd-12ab, bucket.kms.key.id",
+        "s3://bucket, '', bucket.kms.key.id=alias/a, bucket.kms.key.id",
+        "s3://bucket, bucket.endpoint=https://s3.eu-west-1.amazonaws.com, bucket.kms.key.id=alias/a, bucket.kms.key.id",
         "file:/mnt, bucket.encryption=AES256, '', bucket.encryption",
         "file:/mnt, '', bucket.kms.key.id=alias/a, bucket.kms.key.id"
     })
@@ -95,6 +99,23 @@ class BucketConfigTest {
         assertThatThrownBy(() -> load("bucket.url=" + url, "bucket.credentials=chain", encryption, keyId))
                 .isInstanceOf(ConfigFault.class)
                 .hasMessageContaining(blamed);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "'', arn:aws:kms:eu-west-1:123456789012:key/1-2",
+        "'', arn:aws-cn:kms:cn-north-1:123456789012:alias/a",
+        "https://minio.example:9000, a-key",
+        "https://minio.example:9000, ''"
+    })
+    void aKeyThatDoesNotDependOnTheWritersAccountIsAccepted(String endpoint, String keyId) {
+        BrokerConfig config = load(
+                "bucket.url=s3://bucket",
+                "bucket.credentials=chain",
+                "bucket.endpoint=" + endpoint,
+                "bucket.encryption=aws:kms",
+                "bucket.kms.key.id=" + keyId);
+        assertThat(BucketConfig.of(config).orElseThrow().kmsKeyId()).isEqualTo(keyId);
     }
 
     @Test

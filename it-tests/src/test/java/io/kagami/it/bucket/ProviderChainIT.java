@@ -107,6 +107,25 @@ class ProviderChainIT {
     }
 
     @Test
+    void aProfileOfAwsLoginUsesItsSession() throws Exception {
+        String session = "arn:aws:iam::" + CloudMock.ACCOUNT + ":user/operator";
+        profile("login_session = " + session, "region = us-east-1");
+        environment.put("AWS_ENDPOINT_URL_SIGNIN", cloud.endpoint());
+        assertThat(failure()).contains("aws login");
+
+        String name =
+                HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(session.getBytes(UTF_8)));
+        Files.writeString(
+                Files.createDirectories(home.resolve(".aws/login/cache")).resolve(name + ".json"),
+                """
+                {"accessToken": {"accessKeyId": "FROMLOGIN", "secretAccessKey": "%1$s", "sessionToken": "%1$s", "accountId": "%2$s", "expiresAt": "%3$s"},
+                 "tokenType": "aws_sigv4", "clientId": "client", "refreshToken": "%1$s", "dpopKey": "%1$s"}
+                """
+                        .formatted(CloudMock.SECRET, CloudMock.ACCOUNT, FUTURE));
+        assertSignedBy("FROMLOGIN");
+    }
+
+    @Test
     void aContainerGetsItsKeysUnlessVariablesHaveSome() {
         environment.put("AWS_CONTAINER_CREDENTIALS_FULL_URI", cloud.endpoint() + "/absent");
         assertThat(failure()).contains("container");

@@ -82,7 +82,11 @@ final class ProviderChain {
     }
 
     private static Optional<BucketException> explainProfile(RuntimeException failure) {
-        if (!profileUsesSso()) {
+        if (profileHas(ProfileProperty.LOGIN_SESSION)) {
+            return explainRequest(failure, "the profile", "; run aws login")
+                    .or(() -> Optional.of(denied("the profile has no valid session; run aws login")));
+        }
+        if (!profileHas(ProfileProperty.SSO_ACCOUNT_ID)) {
             return explainRequest(failure, "the profile", "");
         }
         return explainRequest(failure, "the SSO profile", "; check the profile's role, or run aws sso login")
@@ -95,7 +99,7 @@ final class ProviderChain {
         return used ? Optional.of(denied("the container's credentials endpoint has issued no keys")) : Optional.empty();
     }
 
-    /** Empty unless a request to STS or to IAM Identity Center has failed. */
+    /** Empty unless a request to STS, IAM Identity Center or AWS Sign-In has failed. */
     private static Optional<BucketException> explainRequest(RuntimeException failure, String user, String remedy) {
         Optional<AwsServiceException> response =
                 Causes.find(failure, AwsServiceException.class).filter(e -> e.awsErrorDetails() != null);
@@ -107,12 +111,13 @@ final class ProviderChain {
                 .map(e -> new BucketException(
                         Kind.UNAVAILABLE,
                         "",
-                        "STS or SSO does not respond to the request for the keys of " + user + " ("
+                        "STS, SSO or Sign-In does not respond to the request for the keys of " + user + " ("
                                 + e.getClass().getSimpleName() + ")"));
     }
 
     private static BucketException refused(AwsServiceException response, String user, String remedy) {
-        String service = "Sts".equalsIgnoreCase(response.awsErrorDetails().serviceName()) ? "STS" : "SSO";
+        String name = response.awsErrorDetails().serviceName();
+        String service = "Sts".equalsIgnoreCase(name) ? "STS" : "Signin".equalsIgnoreCase(name) ? "Sign-In" : "SSO";
         String code = response.awsErrorDetails().errorCode();
         String reason = service + " has refused the keys of " + user + " with "
                 + (code != null && code.matches("[A-Za-z.]{1,64}") ? code : "HTTP status " + response.statusCode());
@@ -133,11 +138,11 @@ final class ProviderChain {
                 || failure instanceof NoHttpResponseException;
     }
 
-    private static boolean profileUsesSso() {
+    private static boolean profileHas(String property) {
         try {
             return ProfileFile.defaultProfileFile()
                     .profile(ProfileFileSystemSetting.AWS_PROFILE.getStringValueOrThrow())
-                    .flatMap(profile -> profile.property(ProfileProperty.SSO_ACCOUNT_ID))
+                    .flatMap(profile -> profile.property(property))
                     .isPresent();
         } catch (RuntimeException malformed) {
             // The general message points to the profile, and does not quote it.
