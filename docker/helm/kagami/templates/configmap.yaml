@@ -25,6 +25,8 @@ data:
     sasl.mechanism=PLAIN
     sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required \
       username="kagami-admin" password="${directory:/run/kagami/sasl:admin-password}";
+    {{- else }}
+    allow.plaintext=true
     {{- end }}
   {{- if .Values.zones.rack }}
   read-zone.sh: |

@@ -2,6 +2,7 @@ package io.kagami.cli.connection;
 
 import io.kagami.cli.shell.Words;
 import io.kagami.cli.wire.Refused;
+import io.kagami.cli.wire.Secrets;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.config.InvalidConfig;
@@ -181,6 +182,7 @@ public final class ConnectionOptions {
         Map<String, String> values = connection.config().values();
         long requestTimeoutMs = Long.parseLong(
                 values.getOrDefault(ClientConfig.REQUEST_TIMEOUT, String.valueOf(REQUEST_TIMEOUT.toMillis())));
+        boolean allowsPlaintext = Boolean.parseBoolean(values.get(Secrets.ALLOW_PLAINTEXT));
         return new ClientOptions(
                         connection.servers(),
                         values.getOrDefault("client.id", "kagami-shell"),
@@ -188,6 +190,6 @@ public final class ConnectionOptions {
                         Duration.ofMillis(Math.min(CONNECT_TIMEOUT_MS, requestTimeoutMs)),
                         -1,
                         FRAME_BYTES_MAX)
-                .withSecurity(connection.config().security());
+                .withSecurity(connection.config().security(), request -> !allowsPlaintext && Secrets.areIn(request));
     }
 }

@@ -18,6 +18,7 @@ import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.ConnectionClosed;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.client.SecretInClear;
 import io.kagami.protocol.client.UnsupportedApi;
 import io.kagami.protocol.client.admin.AdminDriver;
 import io.kagami.protocol.client.admin.AdminDriver.Job;
@@ -224,6 +225,14 @@ public final class Wire implements AutoCloseable {
         } catch (ExecutionException e) {
             Throwable cause = e.getCause();
             String reason = cause.getMessage() == null ? cause.toString() : cause.getMessage();
+            if (cause instanceof SecretInClear) {
+                throw new Refused(
+                        "The command would send a secret, but " + reason
+                                + ". Nothing was changed. Connect to a TLS listener, or to"
+                                + " a loopback address on a broker's host. If the network is encrypted in another way, add "
+                                + Secrets.ALLOW_PLAINTEXT + "=true to the file of --command-config.",
+                        cause);
+            }
             if (cause instanceof AnswerLost) {
                 throw new Unanswered("No response from the cluster at " + address + ": " + reason + ".", cause);
             }

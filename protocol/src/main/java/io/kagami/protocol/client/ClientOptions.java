@@ -3,6 +3,8 @@ package io.kagami.protocol.client;
 import io.kagami.protocol.security.ClientSecurity;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Predicate;
+import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
  * How a client connects.
@@ -17,6 +19,7 @@ import java.util.List;
  * @param advertised which of the addresses that the cluster tells are connected to
  * @param security TLS and SASL
  * @param fetchTimeout replaces {@code requestTimeout} for Fetch requests
+ * @param isSecret selects the requests that are sent only over TLS or to a loopback address
  */
 public record ClientOptions(
         List<String> bootstrapServers,
@@ -28,7 +31,34 @@ public record ClientOptions(
         Duration idle,
         AdvertisedHosts advertised,
         ClientSecurity security,
-        Duration fetchTimeout) {
+        Duration fetchTimeout,
+        Predicate<ApiMessage> isSecret) {
+
+    /** Sends every request on any connection. */
+    public ClientOptions(
+            List<String> bootstrapServers,
+            String clientId,
+            Duration requestTimeout,
+            Duration connectTimeout,
+            int receiveBufferBytes,
+            int frameBytesMax,
+            Duration idle,
+            AdvertisedHosts advertised,
+            ClientSecurity security,
+            Duration fetchTimeout) {
+        this(
+                bootstrapServers,
+                clientId,
+                requestTimeout,
+                connectTimeout,
+                receiveBufferBytes,
+                frameBytesMax,
+                idle,
+                advertised,
+                security,
+                fetchTimeout,
+                request -> false);
+    }
 
     /** Of a cluster that is trusted; its connections stay open. */
     public ClientOptions(
@@ -52,6 +82,10 @@ public record ClientOptions(
     }
 
     public ClientOptions withSecurity(ClientSecurity other) {
+        return withSecurity(other, isSecret);
+    }
+
+    public ClientOptions withSecurity(ClientSecurity other, Predicate<ApiMessage> secrets) {
         return new ClientOptions(
                 bootstrapServers,
                 clientId,
@@ -62,6 +96,7 @@ public record ClientOptions(
                 idle,
                 advertised,
                 other,
-                fetchTimeout);
+                fetchTimeout,
+                secrets);
     }
 }

@@ -213,7 +213,10 @@ public final class NettyClusterClient implements ClusterClient {
             result.completeExceptionally(
                     closed
                             ? new ConnectionClosed("this client has been closed", null)
-                            : ClusterUnreachable.of(failures));
+                            : failures.stream()
+                                    .filter(SecretInClear.class::isInstance)
+                                    .findFirst()
+                                    .orElseGet(() -> ClusterUnreachable.of(failures)));
             return;
         }
         lines.get(at).shared().whenComplete((connection, refused) -> {
@@ -227,7 +230,8 @@ public final class NettyClusterClient implements ClusterClient {
                     if (!result.complete(value) && value instanceof Reply unwanted) {
                         unwanted.close();
                     }
-                } else if (again && Causes.of(error) instanceof ConnectionClosed) {
+                } else if ((again && Causes.of(error) instanceof ConnectionClosed)
+                        || Causes.of(error) instanceof SecretInClear) {
                     failures.add(Causes.of(error));
                     tryNext(lines, at + 1, failures, call, again, result);
                 } else {

@@ -6,6 +6,7 @@ import io.kagami.protocol.codec.PartWritable;
 import io.kagami.protocol.codec.Parts;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.OptionalInt;
@@ -95,7 +96,14 @@ public final class NettyConnection implements Connection {
         if (common.isEmpty()) {
             return CompletableFuture.failedFuture(new UnsupportedApi(node + " " + ranges.mismatch(key, versionMax)));
         }
+        if (options.isSecret().test(request) && !isConfidential()) {
+            return CompletableFuture.failedFuture(new SecretInClear(node));
+        }
         return send(request, (short) common.getAsInt(), nextCorrelation.getAndIncrement());
+    }
+
+    private boolean isConfidential() {
+        return address.isLoopbackAddress() || channel.pipeline().get(SslHandler.class) != null;
     }
 
     private CompletableFuture<Reply> send(ApiMessage request, short version, int correlationId) {
