@@ -18,6 +18,7 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.security.SourceUsers;
 import io.kagami.protocol.security.SourceUsers.Extent;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -48,8 +49,14 @@ final class ImportUsersCommand extends AdminCommand {
     @Mixin
     private InputOptions inputs;
 
-    @Option(names = "--prune", description = "Delete the users that came from this source and that it no longer has.")
+    @Option(
+            names = "--prune",
+            description =
+                    "Delete the users that came from this source and that it no longer has. Default for a whole KRaft or ZooKeeper cluster.")
     private boolean prune;
+
+    @Option(names = "--no-prune", description = "Keep those users.")
+    private boolean noPrune;
 
     @Option(
             names = "--replace",
@@ -67,6 +74,7 @@ final class ImportUsersCommand extends AdminCommand {
 
     @Override
     int run() {
+        require(!prune || !noPrune, "specify only one of --prune and --no-prune");
         SourceUsers input = inputs.read(screen.err()::println);
         ImportUsersResponse response;
         try (Wire wire = connection.connect(clusters, PATIENCE)) {
@@ -79,8 +87,8 @@ final class ImportUsersCommand extends AdminCommand {
                             false,
                             true,
                             true));
-            response = send(
-                    wire, new ImportUsersRequest(input, replace, prune, inputs.force(), dryRun, inputs.hasClusterId()));
+            boolean prunes = prune || (!noPrune && inputs.isWhole() && !locksOutMovedApplications(wire, input));
+            response = send(wire, request(input, prunes, dryRun));
         }
         Set<String> unmatched = new TreeSet<>(replace);
         response.users().forEach(user -> unmatched.remove(user.name()));
@@ -96,6 +104,16 @@ final class ImportUsersCommand extends AdminCommand {
         }
         response.notices().forEach(notice -> screen.printError("Warning: " + Printable.text(notice.text())));
         return ExitCode.DONE;
+    }
+
+    private ImportUsersRequest request(SourceUsers input, boolean prunes, boolean preview) {
+        return new ImportUsersRequest(input, replace, prunes, inputs.force(), preview, inputs.hasClusterId());
+    }
+
+    /** After applications have moved here, operators delete their users on the source to keep them from returning. */
+    private boolean locksOutMovedApplications(Wire wire, SourceUsers input) {
+        return send(wire, request(input, true, true)).notices().stream()
+                .anyMatch(notice -> notice.is(StatusCode.USER_IMPORT_REVOKES));
     }
 
     private static ImportUsersResponse send(Wire wire, ImportUsersRequest request) {

@@ -50,6 +50,8 @@ public final class InputOptions {
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec;
 
+    private boolean whole;
+
     public boolean force() {
         return force;
     }
@@ -57,6 +59,11 @@ public final class InputOptions {
     /** Whether the owner of the users is the ID in a cluster's own files. */
     public boolean hasClusterId() {
         return source == null && (metadata != null || zooKeeper != null);
+    }
+
+    /** Whether the input that {@link #read} has returned proves that its source has no other users. */
+    public boolean isWhole() {
+        return whole;
     }
 
     /** Returns valid users, and passes a sentence about anything that it has ignored to the notes. */
@@ -80,6 +87,10 @@ public final class InputOptions {
             throw new Refused(
                     "The input lacks its cluster's identity: meta.properties, /cluster/id or the label strimzi.io/cluster. Add that, or always pass --source NAME. Nothing was changed.");
         }
+        // Under another cluster's name, the input may be only one of several that fill that source.
+        whole = found.extent() == SourceUsers.Extent.ALL
+                && !force
+                && (found.source().isEmpty() || found.source().equals(input.source()));
         Optional<String> problem = input.problem();
         if (problem.isPresent()) {
             throw new Refused(problem.get() + " Nothing was changed.");
