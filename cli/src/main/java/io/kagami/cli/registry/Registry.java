@@ -123,7 +123,7 @@ public final class Registry {
     /** The ID is also the version, so that no reservation replaces another. No application registers this schema. */
     private static Schema reservation(String context, long id) {
         String text = "{\"type\":\"fixed\",\"name\":\"KagamiSkippedTo" + id + "\",\"size\":1}";
-        return new Schema(new Version(context + RESERVED_SUBJECT, id), id, text, List.of());
+        return new Schema(new Version(context + RESERVED_SUBJECT, id), id, text, List.of(), Map.of());
     }
 
     private static boolean isReservation(Schema schema) {
@@ -161,7 +161,7 @@ public final class Registry {
     private Optional<String> objection(Schema schema) {
         Schema sameId = byId.get(Id.of(schema));
         if (sameId != null
-                && !(sameId.text().equals(schema.text()) && sameId.references().equals(schema.references()))) {
+                && !(sameId.text().equals(schema.text()) && sameId.traits().equals(schema.traits()))) {
             return Optional.of("which the topic gives to " + name(sameId.version()));
         }
         Schema sameVersion = byVersion.get(schema.version());

@@ -25,8 +25,13 @@ public sealed interface RegistryRecord {
         }
     }
 
-    /** A registration, or the soft deletion that repeats it. */
-    record Schema(Version version, long id, String text, List<Version> references) implements RegistryRecord {
+    /**
+     * A registration, or the soft deletion that repeats it.
+     *
+     * @param traits what else makes a registry give the same text another ID
+     */
+    record Schema(Version version, long id, String text, List<Version> references, Map<String, Object> traits)
+            implements RegistryRecord {
         /** The record of a soft-deleted schema. Karapace changes its own key format if the fields of a key have another order. */
         RecordView asDeleted(long timestamp) {
             Map<String, Object> key = new LinkedHashMap<>();
@@ -87,7 +92,8 @@ public sealed interface RegistryRecord {
                         .toList()
                 : List.of();
         return value.get("id") instanceof Long id
-                ? Optional.of(new Schema(version, id, Objects.toString(value.get("schema"), ""), references))
+                ? Optional.of(new Schema(
+                        version, id, Objects.toString(value.get("schema"), ""), references, SchemaTraits.of(value)))
                 : Optional.empty();
     }
 

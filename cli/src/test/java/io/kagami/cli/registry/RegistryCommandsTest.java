@@ -17,6 +17,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code topics skip-schema-ids}, and {@code salvage produce} with a registry's records. */
 class RegistryCommandsTest {
@@ -150,6 +152,28 @@ class RegistryCommandsTest {
         assertThat(reported("written")).isEqualTo(4L);
         assertThat(produce("--yes")).isZero();
         assertThat(reported("written")).isEqualTo(0L);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            textBlock =
+                    """
+            'deleted': false                                          | 'schemaType': 'JSON'                                       | 1
+            'deleted': false                                          | 'schemaType': 'AVRO', 'references': [], 'ruleSet': null    | 0
+            'metadata': {'properties': {'a': '1'}}                    | 'metadata': {'properties': {'a': '2'}}                     | 1
+            'metadata': {'properties': {'a': 'x'}, 'sensitive': ['a']} | 'metadata': {'properties': {'a': 'y'}, 'sensitive': ['a']} | 0
+            'deleted': false                                          | 'ruleSet': {'domainRules': [{'name': 'encrypt'}]}          | 1
+            'ruleSet': {'domainRules': [{'name': 'a'}]}               | 'ruleSet': {'domainRules': [{'name': 'a', 'disabled': false}]} | 0
+            'references': [{'name': 'a', 'subject': 's', 'version': 1}] | 'references': [{'name': 'b', 'subject': 's', 'version': 1}] | 1
+            """)
+    void theSameTextCanBeAnotherSchema(String stored, String lost, int exitCode) throws IOException {
+        String value = "{'id': 1, 'schema': 'text', %s}";
+        store(new Entry(tombstone("a", 1).key(), value.formatted(stored).replace('\'', '"')));
+        save(new Entry(tombstone("b", 1).key(), value.formatted(lost).replace('\'', '"')));
+        assertThat(produce("--yes")).isEqualTo(exitCode);
+        assertThat(topic.stored).hasSize(2 - exitCode);
     }
 
     @Test
