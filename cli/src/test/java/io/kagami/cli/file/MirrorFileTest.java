@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.ShellRun;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.PatternList;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.config.MirrorMakerFile;
 import io.kagami.protocol.config.PropertiesFile;
@@ -81,6 +82,14 @@ class MirrorFileTest {
                         "ssl.key.password", "canary2",
                         "topics.include", "all-.*"))
                 .doesNotContainKeys("sasl.jaas.config", "client.rack");
+    }
+
+    @Test
+    void theTargetsTopicsAreExcludedAtAnyDepth() throws IOException {
+        List<String> excluded = PatternList.split(printed("a", "clusters=a,b").get("topics.exclude"));
+        assertThat(List.of("b.orders", "c.b.orders", "d.c.b.orders", "c.orders", "web.orders", "c.b"))
+                .filteredOn(topic -> excluded.stream().anyMatch(topic::matches))
+                .containsExactly("b.orders", "c.b.orders", "d.c.b.orders");
     }
 
     @Test

@@ -205,10 +205,11 @@ public final class MirrorMakerFile {
             set(PREFIX, flow.source() + separator);
             notes.add("With " + PREFIX + ", the copies have MirrorMaker's names, and no ACLs are synced."
                     + " Remove it for a standby, whose applications expect the source's names.");
-            // These came from the target, and MirrorMaker does not copy them back.
+            // These came from the target, perhaps through other clusters, and MirrorMaker does not copy them back.
             String cycle = flow.target() + separator;
-            excluded +=
-                    !separator.isEmpty() && cycle.matches("[\\w.-]{2,}") ? "," + cycle.replace(".", "\\.") + ".*" : "";
+            if (!separator.isEmpty() && cycle.matches("[\\w.-]{2,}")) {
+                excluded += ",(.*" + separator.replace(".", "\\.") + ")?" + cycle.replace(".", "\\.") + ".*";
+            }
         }
         mirror.merge(EXCLUDE, excluded, (own, internal) -> own.isEmpty() ? internal : own + "," + internal);
         if (!mirror.containsKey("bootstrap.servers")) {
