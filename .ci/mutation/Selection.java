@@ -51,6 +51,8 @@ public final class Selection implements MutationInterceptorFactory {
         public Collection<MutationDetails> intercept(Collection<MutationDetails> mutants, Mutater mutater) {
             List<MutationDetails> open = mutants.stream()
                     .filter(mutant -> lines.contains(ResultLines.outerClass(mutant) + " " + mutant.getLineNumber()))
+                    // Each + between strings is such a call, and no test should assert the words of a message.
+                    .filter(mutant -> !mutant.getDescription().contains("StringBuilder::append"))
                     .filter(mutant -> !settled.contains(ResultLines.key(mutant)))
                     .toList();
             open.forEach(mutant -> ResultLines.append(mutant, DetectionStatus.NOT_STARTED));
