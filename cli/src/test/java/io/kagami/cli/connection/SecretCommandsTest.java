@@ -5,10 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.cli.FakeCluster;
 import io.kagami.cli.Shell;
 import io.kagami.cli.view.Screen;
+import io.kagami.cli.wire.Secrets;
+import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.ImportUsersRequest;
+import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.ClusterClient;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.SecretInClear;
+import io.kagami.protocol.codec.PrivateMessages;
+import io.kagami.protocol.security.SecurityKeys;
+import io.kagami.protocol.security.SourceUsers;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -16,7 +23,9 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
@@ -101,6 +110,32 @@ class SecretCommandsTest {
         Files.writeString(dir.resolve("other"), "bootstrap.servers=a:1\n" + config);
         run("mirrors create m --mirror-config DIR/other");
         assertThat(secret ? refused : sent).as(output::toString).hasSize(1);
+    }
+
+    @Test
+    void uploadedKeyStoresAndImportedHashesAreSecret() {
+        assertThat(Secrets.areIn(alter("ssl.keystore.location", SecurityKeys.EMBEDDED + "AAAA")))
+                .isTrue();
+        assertThat(Secrets.areIn(alter("ssl.keystore.location", "/etc/keys.p12")))
+                .isFalse();
+        assertThat(Secrets.areIn(alter("ssl.truststore.location", SecurityKeys.EMBEDDED + "AAAA")))
+                .isFalse();
+        assertThat(Secrets.areIn(alter("ssl.key.password", null))).isFalse();
+        assertThat(Secrets.areIn(importOf(new SourceUsers.User("app", Map.of()))))
+                .isTrue();
+        assertThat(Secrets.areIn(importOf())).isFalse();
+    }
+
+    private static ApiMessage alter(String key, String value) {
+        return PrivateMessages.request(
+                PrivateApi.ALTER_CLUSTER_MIRROR,
+                new AlterClusterMirrorRequest("m", Collections.singletonMap(key, value)));
+    }
+
+    private static ApiMessage importOf(SourceUsers.User... users) {
+        SourceUsers input = new SourceUsers("prod", 0, 0, SourceUsers.Extent.ALL, List.of(users));
+        return PrivateMessages.request(
+                PrivateApi.IMPORT_USERS, new ImportUsersRequest(input, List.of(), false, false, false));
     }
 
     @Test
