@@ -284,7 +284,7 @@ public enum BrokerKey {
             "",
             any(ConfigDef.Type.STRING),
             Update.READ_ONLY,
-            "ARN, ID or alias of the KMS key that each upload requests. If unset, the server chooses the key."),
+            "The KMS key that each upload requests. With aws:kms, Amazon S3 needs its whole ARN; other servers also take an ID, an alias or none."),
     BUCKET_INTERVAL(
             "bucket.interval.ms",
             "30000",

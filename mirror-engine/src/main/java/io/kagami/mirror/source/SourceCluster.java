@@ -76,6 +76,7 @@ public final class SourceCluster {
     private ClusterClient client;
     private final Consumer<String> onWrongCluster;
     private final Map<String, Topic> topics = new HashMap<>();
+    private Set<String> mirrorMakerAliases = Set.of();
 
     private final SourceFaults faults = new SourceFaults();
 
@@ -313,7 +314,16 @@ public final class SourceCluster {
         return Optional.ofNullable(listedChangelogs);
     }
 
+    /** The aliases of other clusters in the last listing of all topics. Only a mirror with a prefix needs them. */
+    Set<String> mirrorMakerAliases() {
+        return mirrorMakerAliases;
+    }
+
     private void onListing(ClusterMetadata all) {
+        if (!prefix().isEmpty()) {
+            mirrorMakerAliases = MirrorMakerCopies.aliasesIn(
+                    all.topics().keySet().stream().map(prefix()::strip).toList());
+        }
         listedChangelogs = all.topics().keySet().stream()
                 .filter(StreamsTopics::isChangelog)
                 .toList();

@@ -187,7 +187,7 @@ public final class SourceMirrors {
 
     /** The own copies that only their names show. */
     public boolean isMirrorMakerCopy(String topic) {
-        return new MirrorMakerCopies(mirror, source).contains(topic);
+        return new MirrorMakerCopies(mirror, source.mirrorMakerAliases()).contains(topic);
     }
 
     /** Whether the source mirrored the topic from the destination and has stopped it. */
