@@ -103,7 +103,7 @@ class RepointedGroupsIT {
 
     /** A verification syncs the groups, so the failover loses none of their progress. */
     private void failOver(List<String> topics) {
-        cluster.mirror(MIRROR, kafka, topics, "groups.sync.interval.ms=1000", "groups.share.acknowledgements=true");
+        cluster.mirror(MIRROR, kafka, topics, "groups.sync.interval.ms=1000");
         Eventually.succeeds(SOON, () -> assertThat(Eventually.ends(cluster.bootstrap(), topics))
                 .isEqualTo(Eventually.ends(kafka.bootstrap(), topics)));
         run("verify");

@@ -85,11 +85,8 @@ class UpgradeOfGroups {
 
         kafka.resume(1);
         run("drain", "--topics", String.join(",", DRAINED), "--timeout", "3m").ok();
-        assertThat(differences(JOBS))
-                .asInstanceOf(LIST)
-                .doesNotContain(SHARE_GROUPS.text())
-                .contains(StatusCode.SHARE_REPEATS.of(1, "before").text());
-        assertThat(consume(cluster.bootstrap(), "before", 1)).containsExactly(0L, 1L);
+        assertThat(differences(JOBS)).asInstanceOf(LIST).doesNotContain(SHARE_GROUPS.text());
+        assertThat(consume(cluster.bootstrap(), "before", 1)).containsExactly(1L);
         assertThat(consume(cluster.bootstrap(), "during", 1)).containsExactly(0L, 1L);
         sell(cluster.bootstrap());
         assertThat(StreamsApp.totals(cluster.bootstrap())).hasSize(2 * SALES).doesNotHaveDuplicates();

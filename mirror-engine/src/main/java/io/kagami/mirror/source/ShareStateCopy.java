@@ -6,6 +6,7 @@ import io.kagami.mirror.sync.offsets.core.ShareState.Delivery;
 import io.kagami.mirror.sync.offsets.core.ShareState.Range;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.Node;
+import io.kagami.protocol.client.UnsupportedApi;
 import io.kagami.protocol.client.admin.Call;
 import io.kagami.protocol.client.admin.Endpoint;
 import io.kagami.protocol.client.admin.Result;
@@ -74,7 +75,16 @@ final class ShareStateCopy {
     CompletableFuture<Boolean> isAllowed(String group) {
         Key any = new Key(group, new TopicIdPartition(Uuid.ONE_UUID, 0, null));
         coordinators.remove(any);
-        return coordinator(any).handle((found, failure) -> failure == null || !isDenial(Result.failed(failure)));
+        return coordinator(any).handle((found, failure) -> failure == null || !isRefusal(Result.failed(failure)));
+    }
+
+    /** Whether the cluster keeps its share coordinators from this principal, or from all clients. A retry does not help. */
+    static boolean isRefusal(Result<?> result) {
+        return isDenial(result) || isUnsupported(result);
+    }
+
+    static boolean isUnsupported(Result<?> result) {
+        return result.failure() instanceof UnsupportedApi || result.error() == Errors.UNSUPPORTED_VERSION;
     }
 
     static boolean isDenial(Result<?> result) {

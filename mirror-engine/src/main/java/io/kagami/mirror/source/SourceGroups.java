@@ -298,7 +298,12 @@ public final class SourceGroups {
                     });
                     return shares.isEmpty()
                             ? completedFuture(null)
-                            : flow.on(source.shares().read(connection::send, shares, query.partitions()::contains))
+                            : flow.on(source.shares()
+                                            .read(
+                                                    connection::send,
+                                                    shares,
+                                                    query.partitions()::contains,
+                                                    query.stable()))
                                     .thenAccept(read -> read.forEach(
                                             (group, result) -> onResult(group, result, this::ofShareGroup, found)));
                 })

@@ -30,7 +30,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Reads and sets the state of the other cluster's share groups: start offsets, and with {@code groups.share.acknowledgements} all that lies above them.
+ * Reads and sets the state of the other cluster's share groups: start offsets, and where that cluster allows it, all that lies above them.
  * Used on the mirror's loop only.
  */
 public final class SourceShares {
@@ -48,6 +48,11 @@ public final class SourceShares {
     private final ShareStateCopy states;
     private boolean denied;
 
+    /** A cluster logs each denial, so ordinary syncs do not ask again before this time. On the monotonic clock, as is the next. */
+    private long probeAtMs = Long.MIN_VALUE;
+
+    private long unsupportedUntilMs = Long.MIN_VALUE;
+
     SourceShares(MirrorContext mirror, TargetClient client) {
         this.mirror = mirror;
         this.client = client;
@@ -59,7 +64,7 @@ public final class SourceShares {
         return mirror.cluster().supports(Feature.GROUP_PROTOCOLS);
     }
 
-    private boolean isOptedIn() {
+    private boolean wantsAcknowledgements() {
         return mirror.config().syncs().shareAcknowledgements();
     }
 
@@ -70,7 +75,7 @@ public final class SourceShares {
             notices.add(StatusCode.SHARE_REPEATS.of(
                     repeats.values().stream().mapToLong(Long::longValue).sum(),
                     Texts.named(repeats.keySet(), Printable::of)));
-            if (denied && isOptedIn()) {
+            if (denied && wantsAcknowledgements()) {
                 notices.add(StatusCode.SHARE_STATE_DENIED.of());
             }
         }
@@ -78,28 +83,43 @@ public final class SourceShares {
     }
 
     public CompletableFuture<Boolean> copiesAcknowledgements(String group) {
-        return isOptedIn()
-                ? states.isAllowed(group).thenApply(allowed -> {
-                    denied = !allowed;
-                    return allowed;
-                })
-                : CompletableFuture.completedFuture(false);
+        if (!wantsAcknowledgements() || mirror.executor().elapsedMs() < unsupportedUntilMs) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return states.isAllowed(group).thenApply(allowed -> {
+            denied = !allowed;
+            probeAtMs = allowed ? Long.MIN_VALUE : nextRefreshMs();
+            return allowed;
+        });
+    }
+
+    private long nextRefreshMs() {
+        return mirror.executor().elapsedMs() + mirror.options().refreshIntervalMs();
+    }
+
+    private void remember(Result<?> result) {
+        denied |= ShareStateCopy.isDenial(result);
+        if (ShareStateCopy.isUnsupported(result)) {
+            unsupportedUntilMs = nextRefreshMs();
+        }
     }
 
     /**
      * A group of another type has no rows.
      *
      * @param wanted the partitions whose acknowledgements may be read
+     * @param moving whether the groups are about to move, so that a right that was just granted must count
      */
     CompletableFuture<Map<String, Result<Map<PartitionName, Row>>>> read(
-            Endpoint coordinator, List<String> groups, Predicate<PartitionName> wanted) {
+            Endpoint coordinator, List<String> groups, Predicate<PartitionName> wanted, boolean moving) {
         return client.flow().on(ShareGroupCalls.offsets(coordinator, groups)).thenCompose(described -> {
             String any = groups.stream()
                     .filter(group -> described.get(group).ok()
                             && !described.get(group).value().isEmpty())
                     .findFirst()
                     .orElse(null);
-            return (any == null ? CompletableFuture.completedFuture(false) : copiesAcknowledgements(any))
+            boolean asks = any != null && (moving || mirror.executor().elapsedMs() >= probeAtMs);
+            return (asks ? copiesAcknowledgements(any) : CompletableFuture.completedFuture(false))
                     .thenCompose(whole -> rows(described, wanted, whole));
         });
     }
@@ -130,27 +150,28 @@ public final class SourceShares {
             return CompletableFuture.completedFuture(
                     new Row(null, described.result().error(), -1, false));
         }
-        return whole
-                ? states.read(group, described.partition(), start.leaderEpoch())
-                        .thenApply(read -> new Row(
-                                read.ok() && read.value().startOffset() >= 0 ? read.value() : null,
-                                read.error(),
-                                start.lag(),
-                                true))
-                : CompletableFuture.completedFuture(
-                        new Row(ShareState.at(start.offset()), Errors.NONE, start.lag(), false));
+        Row startOnly = new Row(ShareState.at(start.offset()), Errors.NONE, start.lag(), false);
+        if (!whole) {
+            return CompletableFuture.completedFuture(startOnly);
+        }
+        return states.read(group, described.partition(), start.leaderEpoch()).thenApply(read -> {
+            ShareState state = read.ok() && read.value().startOffset() >= 0 ? read.value() : null;
+            remember(read);
+            return ShareStateCopy.isRefusal(read) ? startOnly : new Row(state, read.error(), start.lag(), true);
+        });
     }
 
     /** The rows of a group that has no members before and after they are read; otherwise none. */
     public CompletableFuture<Map<PartitionName, Row>> readIfEmpty(String group) {
         return client.cluster().coordinator(group).thenCompose(node -> {
             Endpoint coordinator = Endpoint.of(client.cluster().client(), node.id());
-            return isEmpty(coordinator, group).thenCompose(before -> read(coordinator, List.of(group), at -> before)
-                    .thenCompose(rows -> isEmpty(coordinator, group)
-                            .thenApply(
-                                    after -> before && after && rows.get(group).ok()
-                                            ? rows.get(group).value()
-                                            : Map.<PartitionName, Row>of())));
+            return isEmpty(coordinator, group)
+                    .thenCompose(before -> read(coordinator, List.of(group), at -> before, true)
+                            .thenCompose(rows -> isEmpty(coordinator, group)
+                                    .thenApply(after ->
+                                            before && after && rows.get(group).ok()
+                                                    ? rows.get(group).value()
+                                                    : Map.<PartitionName, Row>of())));
         });
     }
 
@@ -200,9 +221,14 @@ public final class SourceShares {
                                     state));
                         }
                     }
-                    return Tasks.all(writes)
-                            .thenAccept(results -> results.forEach(
-                                    result -> TargetClient.check(ApiKeys.WRITE_SHARE_GROUP_STATE, result)));
+                    return Tasks.all(writes).thenAccept(results -> {
+                        for (Result<?> result : results) {
+                            remember(result);
+                            if (!ShareStateCopy.isUnsupported(result)) {
+                                TargetClient.check(ApiKeys.WRITE_SHARE_GROUP_STATE, result);
+                            }
+                        }
+                    });
                 });
     }
 }

@@ -137,7 +137,8 @@ public final class TargetGroups {
     }
 
     private CompletableFuture<Map<PartitionName, Long>> shareOffsets(String group, Predicate<PartitionName> wanted) {
-        return onCoordinator(group, coordinator -> client.cluster().shares().read(coordinator, List.of(group), wanted))
+        return onCoordinator(
+                        group, coordinator -> client.cluster().shares().read(coordinator, List.of(group), wanted, true))
                 .thenApply(results -> {
                     Map<PartitionName, Long> offsets = new HashMap<>();
                     Map<PartitionName, SourceShares.Row> rows =

@@ -9,6 +9,7 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.sync.core.GroupFact;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.mirror.sync.offsets.core.ShareState;
+import io.kagami.protocol.client.admin.ShareGroupCalls;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.ShareMember;
 import io.kagami.sim.client.ShareMember.Delivery;
@@ -29,6 +30,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
@@ -42,7 +45,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ShareGroupsTest {
     private static final long ROUND_MS = 3_000;
     private static final TopicPartition INPUT = new TopicPartition("tin", 0);
-    private static final String OPT_IN = "groups.share.acknowledgements";
+    private static final Map<String, String> START_OFFSETS_ONLY = Map.of("groups.share.acknowledgements", "false");
 
     private MirrorWorld world;
     private Target target;
@@ -76,7 +79,7 @@ class ShareGroupsTest {
     }
 
     private void simulateWhole(Runnable scenario) {
-        simulate(Map.of(OPT_IN, "true"), scenario);
+        simulate(Map.of(), scenario);
     }
 
     /** Accepts the offsets from {@code first} below {@code end} on the source, and waits for the sync. */
@@ -126,7 +129,7 @@ class ShareGroupsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aFailoverKeepsTheAcknowledgements(boolean consistent) {
-        simulate(Map.of(OPT_IN, "true", "failover.consistent", Boolean.toString(consistent)), () -> {
+        simulate(Map.of("failover.consistent", Boolean.toString(consistent)), () -> {
             acceptOnSource(0, 5);
             acceptOnSource(6, 10);
             acceptOnSource(10, 20);
@@ -134,6 +137,47 @@ class ShareGroupsTest {
 
             assertThat(pending()).isEqualTo(offsets(5, 6, 20, 30));
             assertThat(member.position(INPUT).lag()).isZero();
+        });
+    }
+
+    @Test
+    void aSourceThatDoesNotServeAcknowledgementsStillGivesStartOffsets() {
+        simulateWhole(() -> {
+            world.source.versionsMax.remove(ApiKeys.READ_SHARE_GROUP_STATE);
+            world.source.disconnectAll();
+            acceptOnSource(0, 10);
+            acceptOnSource(10, 20);
+            assertThat(world.operator.sync("groups").errorMessage()).isNull();
+            failOver();
+
+            assertThat(Stops.receipt(world, "tin").differences())
+                    .contains(StatusCode.SHARE_REPEATS.of(10, "q").text());
+            assertThat(pending()).isEqualTo(offsets(10, 30));
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aDeniedMirrorSyncsStartOffsetsAndADrainUsesARightThatWasJustGranted(boolean granted) {
+        simulateWhole(() -> {
+            AtomicBoolean denies = new AtomicBoolean(true);
+            world.source.intercept = (request, response) -> {
+                if (denies.get()
+                        && request instanceof FindCoordinatorRequestData find
+                        && find.keyType() == ShareGroupCalls.SHARE_KEY) {
+                    FindCoordinatorResponseData found = (FindCoordinatorResponseData) response;
+                    short denial = Errors.CLUSTER_AUTHORIZATION_FAILED.code();
+                    found.coordinators().forEach(coordinator -> coordinator.setErrorCode(denial));
+                    return found.coordinators().isEmpty() ? found.setErrorCode(denial) : found;
+                }
+                return response;
+            };
+            acceptOnSource(0, 10);
+            acceptOnSource(10, 20);
+            denies.set(!granted);
+            ok(world.operator.drain("tin", 30_000));
+
+            assertThat(pending()).isEqualTo(offsets(granted ? 20 : 10, 30));
         });
     }
 
@@ -223,7 +267,7 @@ class ShareGroupsTest {
 
     @Test
     void aDrainRepeatsNothingOfAFinishedGroup() {
-        simulate(Map.of(), () -> {
+        simulate(START_OFFSETS_ONLY, () -> {
             acceptOnSource(0, 20);
             acceptOnSource(20, 30);
             ok(world.operator.drain("tin", 30_000));
@@ -233,7 +277,7 @@ class ShareGroupsTest {
 
     @Test
     void aDrainDoesNotTrustTheLagOfAGroupWithAMember() {
-        simulate(Map.of(), () -> {
+        simulate(START_OFFSETS_ONLY, () -> {
             world.source.shares.active.put("q", "tin");
             world.source.shares.understatesLag = true;
             acceptOnSource(0, 20);
@@ -333,7 +377,7 @@ class ShareGroupsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aTopicThatIsPausedThroughTheUpgradeNamesTheGroupUntilItIsSynced(boolean resumed) {
-        simulate(Map.of(), () -> {
+        simulate(START_OFFSETS_ONLY, () -> {
             ok(world.operator.pause("tin"));
             world.source.stopAll();
             acceptOnSource(0, 20);
@@ -442,7 +486,7 @@ class ShareGroupsTest {
 
     @Test
     void aDrainDoesNotTrustALagOfZeroThatASecondReadContradicts() {
-        simulate(Map.of(), () -> {
+        simulate(START_OFFSETS_ONLY, () -> {
             acceptOnSource(0, 20);
             // Only a round's first read follows an OffsetFetch.
             AtomicBoolean firstRead = new AtomicBoolean();
