@@ -49,6 +49,14 @@ import org.slf4j.LoggerFactory;
 final class GroupRound implements SourceGroups.Reader {
     private static final Logger LOG = LoggerFactory.getLogger(GroupRound.class);
 
+    /** Each round is followed by a request for the end offsets of all partitions. */
+    private static final long SPACING_MS_PER_PARTITION = 3;
+
+    /** Each group that has advanced costs a commit on the destination. */
+    private static final long SPACING_MS_PER_GROUP = 5;
+
+    private static final long OFFSETS_PER_SPACING_MS = 2;
+
     /** What all rounds of a mirror share. */
     record Context(
             MirrorContext mirror,
@@ -94,6 +102,7 @@ final class GroupRound implements SourceGroups.Reader {
     private final Set<String> longIds = new HashSet<>();
 
     private long longCharacters;
+    private long offsetsRead;
 
     /** See {@link RoundScope#of}. */
     GroupRound(Context context, Purpose purpose, List<LogStatus> statuses, List<LocalTopic> unused) {
@@ -125,6 +134,13 @@ final class GroupRound implements SourceGroups.Reader {
 
     PlanWriter writer() {
         return writer;
+    }
+
+    /** The pause that keeps rounds of this size a small load on both clusters. */
+    long spacingMs() {
+        return SPACING_MS_PER_PARTITION * scope.partitions().size()
+                + SPACING_MS_PER_GROUP * read.size()
+                + offsetsRead / OFFSETS_PER_SPACING_MS;
     }
 
     boolean hasRead(String group) {
@@ -295,6 +311,7 @@ final class GroupRound implements SourceGroups.Reader {
                     .filter(at -> !offsets.has(at) && !doubts.containsKey(at.topic()))
                     .forEach(at -> missing.add(scope.key(group, at)));
         });
+        offsetsRead += reads.size();
         for (Read offset : reads) {
             context.listener().onRead(offset.key(), offset.position(), scope.startedAtMs());
             if (offset.position().isShare()) {

@@ -51,6 +51,7 @@ public final class GroupSync {
     private final Flow.Gate rounds;
 
     private GroupProblems lastProblems = new GroupProblems();
+    private long spacingMs;
 
     /** Is told what the rounds read, and when they end. */
     public interface Listener {
@@ -154,6 +155,7 @@ public final class GroupSync {
     private Outcome report(GroupRound round) {
         RoundScope scope = round.scope();
         lastProblems = round.problems();
+        spacingMs = round.spacingMs();
         for (String topic : scope.topics().keySet()) {
             succeeded.put(topic, !lastProblems.hasFailed(topic));
             if (!lastProblems.hasAny(topic)) {
@@ -244,6 +246,11 @@ public final class GroupSync {
                 .logStatuses(topics)
                 .thenApply(statuses -> new GroupRound(context, purpose, statuses, unused))
                 .thenCompose(round -> sync.apply(round).thenApply(done -> round));
+    }
+
+    /** The pause that keeps rounds like the last complete one a small load. */
+    public long spacingMs() {
+        return spacingMs;
     }
 
     /** What the last round could not do. */

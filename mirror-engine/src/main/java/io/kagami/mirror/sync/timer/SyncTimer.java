@@ -1,6 +1,7 @@
 package io.kagami.mirror.sync.timer;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.status.Notice;
@@ -71,9 +72,15 @@ public final class SyncTimer {
         this.round = round;
     }
 
+    /** The longest interval of the group sync, whatever the mirror's size. */
     public static long groupsEveryMs(MirrorContext mirror) {
+        return groupsEveryMs(mirror, Long.MAX_VALUE);
+    }
+
+    /** @param spacingMs see {@link EngineOptions#freshIntervalMs} */
+    public static long groupsEveryMs(MirrorContext mirror, long spacingMs) {
         int own = mirror.config().syncs().groupsEveryMs();
-        return own > 0 ? own : mirror.options().refreshIntervalMs();
+        return own > 0 ? own : mirror.options().freshIntervalMs(spacingMs);
     }
 
     public void begin() {
