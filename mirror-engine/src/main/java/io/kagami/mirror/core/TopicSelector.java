@@ -4,6 +4,7 @@ import io.kagami.protocol.status.CommandText;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** Include and exclude patterns over topic names: full matches, in time linear in the name; exclude wins. */
 public final class TopicSelector {
@@ -24,7 +25,12 @@ public final class TopicSelector {
     private final List<BoundedRegex> exclude;
     private final TopicPrefix prefix;
 
-    private TopicSelector(List<BoundedRegex> include, List<BoundedRegex> exclude, TopicPrefix prefix) {
+    /** Includes further topics by their destination names; null if there are none. */
+    private final Predicate<String> started;
+
+    private TopicSelector(
+            List<BoundedRegex> include, List<BoundedRegex> exclude, TopicPrefix prefix, Predicate<String> started) {
+        this.started = started;
         this.prefix = prefix;
         this.include = include;
         this.exclude = exclude;
@@ -32,12 +38,22 @@ public final class TopicSelector {
 
     /** @throws IllegalArgumentException that names the pattern and what is wrong with it */
     public static TopicSelector of(List<String> include, List<String> exclude) {
-        return new TopicSelector(compile(include), compile(exclude), TopicPrefix.NONE);
+        return new TopicSelector(compile(include), compile(exclude), TopicPrefix.NONE, null);
     }
 
     /** A selector of destination names that applies these patterns to their source names. No pattern matches a name without the prefix. */
     public TopicSelector under(TopicPrefix other) {
-        return new TopicSelector(include, exclude, other);
+        return new TopicSelector(include, exclude, other, started);
+    }
+
+    /** Also includes the topics that earlier starts select. */
+    public TopicSelector with(StartedTopics further) {
+        return new TopicSelector(include, exclude, prefix, further.patterns().isEmpty() ? null : further.compile());
+    }
+
+    /** Undoes {@link #with}. */
+    public TopicSelector withoutStarted() {
+        return new TopicSelector(include, exclude, prefix, null);
     }
 
     /** Included and not excluded. */
@@ -72,11 +88,12 @@ public final class TopicSelector {
 
     /** Whether it includes nothing at all. */
     public boolean isEmpty() {
-        return include.isEmpty();
+        return include.isEmpty() && started == null;
     }
 
     public boolean includes(String topic) {
-        return firstMatch(include, topic) != null;
+        return firstMatch(include, topic) != null
+                || (started != null && prefix.toSource(topic).isPresent() && started.test(topic));
     }
 
     /** The exclude pattern that matches, or null. */

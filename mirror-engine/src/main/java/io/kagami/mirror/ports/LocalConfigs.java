@@ -5,9 +5,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
 import org.apache.kafka.common.Uuid;
 
-/** The configs of local topics, and the cleaning that they allow. */
+/** The configs of local topics and mirrors, and the cleaning that they allow. */
 public interface LocalConfigs {
     /** Why a topic cannot have this override, or null. */
     String problem(String key, String value);
@@ -23,6 +24,13 @@ public interface LocalConfigs {
 
     /** Adds, changes or (null value) removes overrides of a mirror topic. */
     CompletionStage<Void> alter(String topic, Map<String, String> changes);
+
+    /**
+     * Replaces one config of a mirror, without losing a concurrent change.
+     *
+     * @param update may run more than once, on any thread; null stands for a config that is not set
+     */
+    CompletionStage<Void> updateMirror(String mirror, String key, UnaryOperator<String> update);
 
     /**
      * Lets retention and compaction run on a mirror topic for as long as these configs are in effect for it. Before this call, and after a

@@ -107,7 +107,7 @@ class MirrorConfigTest {
     @Test
     void anEmptyValueIsNoneWhereThereIsNoDefault() {
         for (MirrorKey each : MirrorKey.values()) {
-            if (each.fallback().isEmpty() && each != MirrorKey.BOOTSTRAP_SERVERS) {
+            if (each.fallback().isEmpty() && each != MirrorKey.BOOTSTRAP_SERVERS && each != MirrorKey.TOPICS_STARTED) {
                 assertThat(with(each.key(), " "))
                         .as(each.key())
                         .usingRecursiveComparison()

@@ -1,11 +1,14 @@
 package io.kagami.broker.metadata.core;
 
 import io.kagami.broker.metadata.core.ClusterState.Change;
+import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding;
+import io.kagami.mirror.core.StartedTopics;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -145,6 +148,21 @@ public sealed interface TopicRecord extends ClusterRecord {
             int epoch = topic.leaderEpochs().stream().max(Integer::compare).orElse(0);
             change.retired = change.retired.with(topic.id(), new RetiredTopic(topic.name(), change.index, epoch));
             change.delete(topic);
+            if (topic.role().isStopped() && topic.mirror() != null) {
+                leaveOut(change, change.mirrors.get(topic.mirror()), topic.name());
+            }
+        }
+
+        /** If the list has no room, it is removed: the mirror then starts nothing by it, and its check asks for a new choice. */
+        private static void leaveOut(Change change, MirrorSpec mirror, String topic) {
+            if (mirror != null && mirror.configs().containsKey(StartedTopics.CONFIG)) {
+                Map<String, String> configs = new HashMap<>(mirror.configs());
+                configs.compute(StartedTopics.CONFIG, (key, stored) -> StartedTopics.parse(stored)
+                        .without(topic)
+                        .text()
+                        .orElse(null));
+                change.put(new MirrorSpec(mirror.name(), mirror.sourceClusterId(), Map.copyOf(configs)));
+            }
         }
 
         @Override

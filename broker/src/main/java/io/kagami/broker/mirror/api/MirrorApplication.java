@@ -192,6 +192,10 @@ public final class MirrorApplication {
         if (!missing.isEmpty()) {
             throw new Refused(Errors.INVALID_CONFIG.code(), ConfigAdmission.lines(missing));
         }
+        // A file that selects no topics leaves that to the start command.
+        if (!wanted.containsKey(MirrorKey.TOPICS_INCLUDE.key())) {
+            changes.remove(MirrorKey.TOPICS_STARTED.key(), null);
+        }
         // A pin is permanent, so neither omitting it nor repeating it is a change.
         if (mirror.sourceClusterId() != null) {
             changes.remove(CLUSTER_ID, null);

@@ -4,21 +4,27 @@ import io.kagami.broker.config.TieringRules;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.ConfigRecord.TopicConfigChanged;
+import io.kagami.broker.metadata.core.MirrorRecord.MirrorReplacement;
+import io.kagami.broker.metadata.core.MirrorRecord.MirrorsApplied;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.CleaningGate;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.log.LogOptions;
+import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.cut.core.CutHold;
 import io.kagami.mirror.ports.LocalConfigs;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.sync.configs.core.Offloading;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 
@@ -79,6 +85,26 @@ final class TopicConfigsPort implements LocalConfigs {
             return ClusterMetadataPort.unknown(topic);
         }
         return cluster.propose(new TopicConfigChanged(existing.id(), changes)).thenApply(image -> null);
+    }
+
+    @Override
+    public CompletionStage<Void> updateMirror(String mirror, String key, UnaryOperator<String> update) {
+        MirrorSpec before = cluster.image().mirrors().get(mirror);
+        if (before == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        Map<String, String> configs = new HashMap<>(before.configs());
+        configs.compute(key, (same, stored) -> update.apply(stored));
+        if (configs.equals(before.configs())) {
+            return CompletableFuture.completedFuture(null);
+        }
+        MirrorReplacement replacement = new MirrorReplacement(mirror, MirrorReplacement.digest(before), configs);
+        return cluster.propose(new MirrorsApplied(List.of(replacement)))
+                .<Void>thenApply(image -> null)
+                .exceptionallyCompose(
+                        failure -> before.equals(cluster.image().mirrors().get(mirror))
+                                ? CompletableFuture.failedFuture(failure)
+                                : updateMirror(mirror, key, update));
     }
 
     @Override

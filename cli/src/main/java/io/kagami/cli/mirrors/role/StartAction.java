@@ -17,7 +17,11 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "start",
         customSynopsis = "kagami mirrors start NAME --topics TOPICS [OPTIONS]",
-        description = {"Start mirroring topics.", "After a drill or a false alarm, use 'kagami mirrors restore'."},
+        description = {
+            "Start mirroring topics.",
+            "A pattern also selects the topics that the source gets later.",
+            "After a drill or a false alarm, use 'kagami mirrors restore'."
+        },
         footer = {
             "  kagami mirrors start prod --topics all --watch",
             "  kagami mirrors start prod --topics 'orders.*' --exclude orders-test"

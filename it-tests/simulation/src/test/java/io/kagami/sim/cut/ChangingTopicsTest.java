@@ -254,9 +254,10 @@ class ChangingTopicsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 700, 3_000})
-    void aNewTopicIsExactWheneverTheSourceDies(int delayMs) {
+    @CsvSource({"0, topics.include", "700, topics.include", "3000, topics.include", "0, topics.started"})
+    void aNewTopicIsExactWheneverTheSourceDies(int delayMs, String filter) {
         simulate(1, 1, () -> {
+            world.configs.put(filter, world.configs.remove("topics.include"));
             start();
             source.create("t-new", 1);
             transfer("t-new");

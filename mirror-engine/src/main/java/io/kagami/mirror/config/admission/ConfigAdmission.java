@@ -7,6 +7,7 @@ import io.kagami.mirror.config.MirrorConfigReader;
 import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.PatternAdvice;
+import io.kagami.mirror.core.StartedTopics;
 import io.kagami.mirror.core.TopicPrefix;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.credentials.MirrorCredentials;
@@ -52,6 +53,7 @@ public final class ConfigAdmission {
             Map.entry(MirrorKey.QUOTAS_SYNC, Feature.QUOTA_SYNC),
             Map.entry(MirrorKey.FAILOVER_MODE, Feature.STORED_FAILOVER),
             Map.entry(MirrorKey.FAILOVER_GAP, Feature.STORED_FAILOVER),
+            Map.entry(MirrorKey.TOPICS_STARTED, Feature.FORMAT_11),
             Map.entry(MirrorKey.TOPICS_OFFLOAD, Feature.BUCKET),
             Map.entry(MirrorKey.KEPT_RETENTION, Feature.KEPT_RECORDS),
             Map.entry(MirrorKey.KEPT_EXEMPT, Feature.KEPT_RECORDS),
@@ -264,6 +266,7 @@ public final class ConfigAdmission {
                 switch (key) {
                     case GROUPS_INCLUDE, GROUPS_EXCLUDE, LOGINS_EXCLUDE, PROPERTIES_EXCLUDE ->
                         MirrorConfigReader.entries(value);
+                    case TOPICS_STARTED -> StartedTopics.parse(value).regexes();
                     case ACLS_INCLUDE, ACLS_EXCLUDE -> AclRules.patterns(value);
                     default -> TOPIC_FILTERS.contains(key) ? MirrorConfigReader.entries(value) : List.of();
                 };

@@ -50,6 +50,10 @@ public final class Discovery {
     private static final long RETRY_MAX_MS = 5000;
     /** Time between the two refreshes that must agree before a topic counts as deleted. */
     private static final long CONFIRM_MS = 5000;
+    /** Keeps the refreshes of a large mirror, and the listings of a large source, a small load on both clusters. */
+    private static final long SPACING_MS_PER_PARTITION = 3;
+    /** After an unusable listing, a mirror that can do without one waits this many refresh intervals. */
+    private static final long INTERVALS_AFTER_UNUSABLE = 10;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -60,7 +64,11 @@ public final class Discovery {
 
     private final UnmirroredTopics unmirrored;
     private final MissingTopics missingTopics;
-    private List<String> takenByOtherSources = List.of();
+    /** The source's topics in the last listing. */
+    private Set<String> listed = Set.of();
+    /** When a mirror of named topics lists the source's again, so that a failover can name what it lacks. On the monotonic clock. */
+    private long listAtMs = Long.MIN_VALUE;
+
     private List<String> mirrorMakerCopies = List.of();
     /** Topics that were absent or had lost partitions in the last refresh, and since when by the monotonic clock. */
     private final Map<String, Long> missing = new HashMap<>();
@@ -121,11 +129,15 @@ public final class Discovery {
     private CompletableFuture<ClusterMetadata> readTopics() {
         List<String> expected = names();
         expected.addAll(mirror.config().includedNames());
-        boolean lists = mirror.config().includesPatterns() || !missing.isEmpty() || watchesOtherSources();
+        boolean lists =
+                needsListing() || (!mirror.isBuffer() && mirror.executor().elapsedMs() >= listAtMs);
         return Stages.branch(
                 lists ? source.allTopics(expected) : source.metadata(expected),
                 metadata -> {
                     listingFailure = null;
+                    if (lists) {
+                        onListing(metadata);
+                    }
                     return completedFuture(metadata);
                 },
                 failure -> {
@@ -133,14 +145,26 @@ public final class Discovery {
                         return failedFuture(failure);
                     }
                     listingFailure = failure.getMessage();
+                    listAtMs = mirror.executor().elapsedMs()
+                            + INTERVALS_AFTER_UNUSABLE * mirror.options().refreshIntervalMs();
                     return source.metadata(expected);
                 });
     }
 
-    /** Without {@code topics.include}, only a listing shows that another source's topic has the name of one of this source. */
-    private boolean watchesOtherSources() {
-        return mirror.config().discovery() == null
-                && mirror.cluster().sourceClusterIds().keySet().stream().anyMatch(origins()::isOtherSource);
+    private boolean needsListing() {
+        return mirror.config().includesPatterns() || !missing.isEmpty();
+    }
+
+    private void onListing(ClusterMetadata all) {
+        listed = SourceCluster.userTopics(all);
+        listAtMs = mirror.executor().elapsedMs() + Math.max(mirror.options().freshIntervalMs(0), spacingMs(all));
+    }
+
+    private static long spacingMs(ClusterMetadata metadata) {
+        return SPACING_MS_PER_PARTITION
+                * metadata.topics().values().stream()
+                        .mapToLong(topic -> topic.partitions().size())
+                        .sum();
     }
 
     private TopicOrigins origins() {
@@ -219,16 +243,7 @@ public final class Discovery {
                 taken.add(name);
             }
         }
-        takenByOtherSources = watchesOtherSources()
-                ? onSource.keySet().stream()
-                        .filter(name -> mirror.config().exclude().excludedBy(name) == null
-                                && mirror.cluster()
-                                        .topic(name)
-                                        .filter(local -> origins().isOtherSource(local.mirror()))
-                                        .isPresent())
-                        .toList()
-                : List.of();
-        TopicSelector include = mirror.config().discovery();
+        TopicSelector include = mirror.discovery();
         nothingVisible = include != null
                 && listingFailure == null
                 && mirror.config().isSecured()
@@ -236,13 +251,15 @@ public final class Discovery {
                 && unreadable.isEmpty()
                 && onSource.keySet().stream().noneMatch(include::includes);
         List<Finding> findings = MetadataDiff.compare(
-                locals,
-                taken,
-                onSource,
-                unreadable,
-                mirror.config().discovery(),
-                mirror.config().exclude());
-        long next = mirror.options().refreshIntervalMs();
+                locals, taken, onSource, unreadable, include, mirror.config().exclude());
+        long next = mirror.options()
+                .freshIntervalMs(
+                        needsListing()
+                                ? spacingMs(metadata)
+                                : SPACING_MS_PER_PARTITION
+                                        * locals.stream()
+                                                .mapToLong(MetadataDiff.Local::partitions)
+                                                .sum());
         // A new mirror that sees no topic usually waits for its ACLs.
         if (act(findings, metadata, informed) || nothingVisible || (locals.isEmpty() && !unreadable.isEmpty())) {
             next = Math.min(next, CONFIRM_MS);
@@ -336,15 +353,23 @@ public final class Discovery {
             return;
         }
         TopicOrigins origins = origins();
-        SortedSet<String> names = new TreeSet<>(takenByOtherSources);
+        SortedSet<String> names = listed.stream()
+                .filter(name -> isLacking(name, origins)
+                        && mirror.config().exclude().excludedBy(name) == null
+                        && !source.mirrors().isOwnCopy(name)
+                        && !mirror.hasPushed(name))
+                .collect(Collectors.toCollection(TreeSet::new));
         names.addAll(unmirrored(TopicSelector.of(List.of(TopicSelector.ALL), List.of()), Set.of())
                 .keySet());
-        missingTopics.update(names.stream()
-                .filter(name -> mirror.cluster()
-                        .topic(name)
-                        .filter(local -> origins.isCopyOf(local, source.topicId(name)))
-                        .isEmpty())
-                .toList());
+        missingTopics.update(
+                names.stream().filter(name -> isLacking(name, origins)).toList());
+    }
+
+    private boolean isLacking(String name, TopicOrigins origins) {
+        return mirror.cluster()
+                .topic(name)
+                .filter(local -> origins.isCopyOf(local, source.topicId(name)))
+                .isEmpty();
     }
 
     /** Where the copy has no source topic ID, a new ID or partition count may be that of a recreated topic. */
@@ -410,10 +435,10 @@ public final class Discovery {
                 reasons.put(name, StatusCode.TOPIC_DENIED.of("READ and DESCRIBE_CONFIGS"));
             }
         }
+        TopicSelector discovered = mirror.discovery();
         for (String name : sourceTopics) {
             Optional<LocalTopic> local = mirror.cluster().topic(name);
-            if (mirror.config().discovery() == null
-                    || !mirror.config().discovery().matches(name)) {
+            if (discovered == null || !discovered.matches(name)) {
                 continue;
             }
             if (local.isEmpty()) {

@@ -16,8 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The source topics that {@code topics.include} selects and that the mirror could not start; without that config, those whose names
- * another source's topics have. A failover must name them, and its coordinator may never
+ * The source topics that are neither mirrored nor excluded. A failover must name them, and its coordinator may never
  * have reached the source, so they are stored. Used on the mirror's loop only.
  */
 public final class MissingTopics {

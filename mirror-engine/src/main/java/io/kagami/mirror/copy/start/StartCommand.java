@@ -68,9 +68,17 @@ public final class StartCommand implements Runnable, TopicStarter.Observer {
                 .collect(Collectors.toSet());
         mirror.whenDone(
                 starter.start(operation.request().selection(), this)
+                        .thenCompose(results -> selectLaterTopics(results).thenApply(stored -> results))
                         .thenCompose(results -> addDifferences(results, stopped)),
                 this::finish,
                 operation::fail);
+    }
+
+    /** It follows the start, so that discovery does not race with it, and a refused start selects nothing. */
+    private CompletableFuture<Void> selectLaterTopics(List<TopicResult> results) {
+        return operation.hasEnded()
+                ? CompletableFuture.completedFuture(null)
+                : new LaterTopics(mirror).onStarted(operation.request().selection(), results);
     }
 
     @Override
