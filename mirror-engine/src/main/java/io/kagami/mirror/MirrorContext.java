@@ -6,6 +6,7 @@ import io.kagami.mirror.config.Settings;
 import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.copy.start.core.StartOffsets;
 import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.RoleRules;
 import io.kagami.mirror.core.role.Verdict;
@@ -32,6 +33,7 @@ import io.kagami.mirror.sync.configs.core.Offloading;
 import io.kagami.protocol.ledger.LeftOut;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -245,13 +247,23 @@ public sealed class MirrorContext permits LeaderContext {
         return policy != null && policy.contains("compact");
     }
 
-    /** Whether the topic is active in this mirror, or would be started by {@code topics.include}. */
+    /** Whether the topic is active in this mirror, or would be started by {@link #discovery}. */
     public boolean covers(String topic) {
         return cluster()
                 .topic(topic)
                 .map(local -> local.role().isMirroredBy(name))
-                .orElseGet(() ->
-                        config().discovery() != null && config().discovery().matches(topic));
+                .orElseGet(() -> config().discovery() != null && discovery().matches(topic));
+    }
+
+    /** What is started without being named, or null. The patterns of starts rest while all topics are failed over, because the source is then retired. */
+    public TopicSelector discovery() {
+        TopicSelector configured = config().discovery();
+        Collection<LocalTopic> topics = cluster().topicsOf(name);
+        return configured == null
+                        || topics.isEmpty()
+                        || topics.stream().anyMatch(topic -> topic.role().isMirrored())
+                ? configured
+                : configured.withoutStarted();
     }
 
     /** What the command does to the topic when it names this mirror. */

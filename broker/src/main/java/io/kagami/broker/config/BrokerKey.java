@@ -767,7 +767,8 @@ public enum BrokerKey {
             "60000",
             ints(100),
             Update.DYNAMIC,
-            "Interval at which mirrors refresh topic metadata from their source."),
+            "Interval at which mirrors sync with their source. Unless it is set, topics, partitions and group offsets are synced"
+                    + " more often: every 5 s in a small mirror."),
     MIRROR_FETCHERS(
             "mirror.num.replica.fetchers",
             "1",

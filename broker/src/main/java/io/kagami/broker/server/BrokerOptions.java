@@ -101,6 +101,7 @@ public final class BrokerOptions {
         BrokerConfig.Mirroring wanted = live.now().mirroring();
         return new EngineOptions(
                 wanted.refreshIntervalMs(),
+                !live.isSet("mirror.metadata.refresh.interval.ms"),
                 wanted.fetchersPerBroker(),
                 new RetryPolicy(wanted.retryInitialMs(), wanted.retryMaxMs(), wanted.retryAttemptsMax()),
                 wanted.inFlightBytesMax(),

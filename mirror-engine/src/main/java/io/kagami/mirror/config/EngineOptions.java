@@ -8,6 +8,7 @@ import io.kagami.protocol.client.AdvertisedHosts;
  * Engine settings that apply to all mirrors of this broker.
  *
  * @param refreshIntervalMs {@code mirror.metadata.refresh.interval.ms}
+ * @param adaptsRefresh whether topics and offsets are synced more often than that, because it is not set
  * @param fetchersPerBroker {@code mirror.num.replica.fetchers}: connections from one mirror to one source broker
  * @param retry {@code mirror.failed.retry.*}
  * @param inFlightBytesMax bytes requested or not yet appended, across all mirrors
@@ -19,6 +20,7 @@ import io.kagami.protocol.client.AdvertisedHosts;
  */
 public record EngineOptions(
         long refreshIntervalMs,
+        boolean adaptsRefresh,
         int fetchersPerBroker,
         RetryPolicy retry,
         long inFlightBytesMax,
@@ -27,8 +29,11 @@ public record EngineOptions(
         AdvertisedHosts sourceHosts,
         boolean extraConnections,
         long bufferBytes) {
+    private static final long FRESH_INTERVAL_MS = 5_000;
+
     public static final EngineOptions DEFAULT = new EngineOptions(
             60_000,
+            true,
             1,
             RetryPolicy.DEFAULT,
             128L * 1024 * 1024,
@@ -53,6 +58,15 @@ public record EngineOptions(
         return bufferBytes == 0 ? inFlightBytesMax : Math.min(inFlightBytesMax, Math.max(1 << 16, bufferBytes / 4));
     }
 
+    /**
+     * The interval of a sync whose age a failover turns into lost topics or repeated records.
+     *
+     * @param spacingMs the pause that keeps its rounds a small load on both clusters
+     */
+    public long freshIntervalMs(long spacingMs) {
+        return adaptsRefresh ? Math.min(refreshIntervalMs, Math.max(FRESH_INTERVAL_MS, spacingMs)) : refreshIntervalMs;
+    }
+
     /** A pause between two steps. The applications of a move wait for each step, and its buffer has no other work or nodes to spare. */
     public long pauseMs(long usualMs) {
         return bufferBytes == 0 ? usualMs : usualMs / 10;
@@ -62,6 +76,7 @@ public record EngineOptions(
     public EngineOptions with(EngineOptions live) {
         return new EngineOptions(
                 live.refreshIntervalMs,
+                live.adaptsRefresh,
                 live.fetchersPerBroker,
                 retry,
                 inFlightBytesMax,

@@ -4,6 +4,7 @@ import io.kagami.mirror.copy.fetch.core.FetchPlan;
 import io.kagami.mirror.copy.start.core.StartPosition;
 import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.core.PrincipalMap;
+import io.kagami.mirror.core.StartedTopics;
 import io.kagami.mirror.core.TopicPrefix;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.failover.core.FailoverChoice;
@@ -23,7 +24,7 @@ import org.apache.kafka.common.protocol.Errors;
  * @param expectedClusterId {@code source.cluster.id}, or null: whatever answers first
  * @param rangeBytesMax {@code fetch.max.bytes} if it is set; otherwise a catch-up chooses its sizes
  * @param prefix {@code topics.prefix}. The selectors of topics take the destination's names, whereas {@code filters} has the source's.
- * @param discovery what is started without being named, or null when {@code topics.include} is not set
+ * @param discovery what is started without being named, by {@code topics.include} or {@code topics.started}; null if neither has a pattern
  * @param priority {@code priority.topics}
  * @param offload {@code topics.offload}
  * @param startPosition {@code topics.start.position}
@@ -115,7 +116,13 @@ public record MirrorConfig(
     /** In {@code topics.include}, a dot matches any character even in an entry that is a legal topic name. */
     public boolean includesPatterns() {
         List<String> entries = filters.getOrDefault(MirrorKey.TOPICS_INCLUDE, List.of());
-        return entries.size() > includedNames().size() || entries.stream().anyMatch(entry -> entry.contains("."));
+        return entries.size() > includedNames().size()
+                || entries.stream().anyMatch(entry -> entry.contains("."))
+                || !started().patterns().isEmpty();
+    }
+
+    public StartedTopics started() {
+        return new StartedTopics(filters.getOrDefault(MirrorKey.TOPICS_STARTED, List.of()));
     }
 
     /** Whether any security key beyond the protocol is set, so that the source may know the mirror as a principal with ACLs. */

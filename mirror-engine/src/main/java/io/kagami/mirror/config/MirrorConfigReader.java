@@ -4,6 +4,7 @@ import io.kagami.mirror.copy.fetch.core.FetchPlan;
 import io.kagami.mirror.copy.start.core.StartPosition;
 import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.core.PrincipalMap;
+import io.kagami.mirror.core.StartedTopics;
 import io.kagami.mirror.core.TopicPrefix;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.failover.core.FailoverChoice;
@@ -66,7 +67,7 @@ public final class MirrorConfigReader {
                 configs.containsKey(MirrorKey.FETCH_PARTITION.key()) ? fetch.partitionBytes() : Integer.MAX_VALUE,
                 number(MirrorKey.FETCH_BACKOFF, 1, 600_000),
                 prefix,
-                has(MirrorKey.TOPICS_INCLUDE) ? topics(patterns(MirrorKey.TOPICS_INCLUDE), excludes) : null,
+                discovery(excludes),
                 topics(List.of(), excludes),
                 topics(patterns(MirrorKey.PRIORITY_TOPICS), List.of()),
                 topics(patterns(MirrorKey.TOPICS_OFFLOAD), List.of()),
@@ -120,6 +121,29 @@ public final class MirrorConfigReader {
                 : Stream.concat(patterns.stream(), Stream.of(TopicSelector.EXCLUDE_DEFAULT))
                         .distinct()
                         .toList();
+    }
+
+    /** Null if only named topics are mirrored. */
+    private TopicSelector discovery(List<String> excludes) {
+        StartedTopics started = started();
+        return has(MirrorKey.TOPICS_INCLUDE) || !started.patterns().isEmpty()
+                ? topics(patterns(MirrorKey.TOPICS_INCLUDE), excludes).with(started)
+                : null;
+    }
+
+    /** An empty value is among the filters too, because it is the choice of named topics only. */
+    private StartedTopics started() {
+        MirrorKey key = MirrorKey.TOPICS_STARTED;
+        StartedTopics started = StartedTopics.parse(text(key));
+        Optional<String> error = syntaxError(started.regexes());
+        if (error.isPresent()) {
+            problem(key, error.get());
+            return StartedTopics.parse(null);
+        }
+        if (configs.get(key.key()) != null) {
+            filters.put(key, started.entries());
+        }
+        return started;
     }
 
     private TopicSelector topics(List<String> include, List<String> exclude) {

@@ -1,5 +1,6 @@
 package io.kagami.mirror.config;
 
+import io.kagami.mirror.core.StartedTopics;
 import io.kagami.protocol.security.SecurityKeys;
 import java.util.Arrays;
 import java.util.Collections;
@@ -81,7 +82,13 @@ public enum MirrorKey {
             "",
             ConfigDef.Type.LIST,
             "Regular expressions (RE2) for topics to mirror automatically, including topics deleted "
-                    + "on the destination. If empty, topics must be started explicitly."),
+                    + "on the destination. kagami mirrors start selects further ones."),
+    TOPICS_STARTED(
+            StartedTopics.CONFIG,
+            "",
+            ConfigDef.Type.LIST,
+            "The patterns of kagami mirrors start, which stores them here so that they select later topics too. An entry after `!` leaves topics out, "
+                    + "and the last entry that matches a destination name decides. An empty value says that only named topics are mirrored."),
     TOPICS_EXCLUDE(
             "topics.exclude",
             "__.*",
@@ -208,14 +215,14 @@ public enum MirrorKey {
             "Regular expressions for groups whose committed offsets are not synced."),
     SHARE_ACKNOWLEDGEMENTS(
             "groups.share.acknowledgements",
-            "false",
+            "true",
             ConfigDef.Type.BOOLEAN,
-            "Whether to copy the acknowledgements and delivery counts of share groups, and not only their start offsets. It needs CLUSTER_ACTION on the source."),
+            "Whether to copy the acknowledgements and delivery counts of share groups, and not only their start offsets. They are copied only if the source grants CLUSTER_ACTION."),
     GROUPS_INTERVAL(
             "groups.sync.interval.ms",
             "",
             ConfigDef.Type.INT,
-            "Interval between group offset syncs. If empty, the broker's mirror.metadata.refresh.interval.ms applies.");
+            "Interval between group offset syncs. If empty, the broker's mirror.metadata.refresh.interval.ms applies if it is set; otherwise 5 s, and up to 60 s in a large mirror.");
 
     private static final Map<String, MirrorKey> BY_NAME = Collections.unmodifiableMap(Arrays.stream(values())
             .collect(Collectors.toMap(MirrorKey::key, Function.identity(), (a, b) -> a, LinkedHashMap::new)));

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.start.Discovery;
+import io.kagami.mirror.copy.start.LaterTopics;
 import io.kagami.mirror.copy.start.VendorTopics;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.PartitionName;
@@ -230,6 +231,10 @@ public final class ReadinessCheck {
         discovery
                 .unmirrored(selected, sourceTopics)
                 .forEach((topic, reason) -> findings.add(FindingKind.NOT_MIRRORED.of(Severity.ERROR, topic, reason)));
+        new LaterTopics(mirror)
+                .undecided()
+                .filter(notice -> !isPartial())
+                .ifPresent(notice -> add(Severity.ERROR, FindingKind.FILTER, notice));
         VendorTopics.excludedOffsets(mirror.config(), sourceTopics)
                 .ifPresent(notice -> add(Severity.WARNING, FindingKind.FILTER, notice));
         return readDefects()

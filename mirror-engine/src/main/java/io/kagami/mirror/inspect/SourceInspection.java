@@ -215,6 +215,7 @@ public final class SourceInspection {
             switch (key) {
                 case GROUPS_INCLUDE, GROUPS_EXCLUDE ->
                     match(key, patterns, groupsKnown ? groups : null, "source group");
+                case TOPICS_STARTED -> {} // The start has reported its matches.
                 case PROPERTIES_EXCLUDE ->
                     match(
                             key,

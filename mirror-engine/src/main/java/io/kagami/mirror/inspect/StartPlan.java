@@ -114,6 +114,9 @@ public final class StartPlan {
                         "topics.include " + pattern,
                         TopicSelection.selector(List.of(pattern), List.of())
                                 .under(mirror.config().prefix())));
+        rules.put(
+                MirrorKey.TOPICS_STARTED.key(),
+                TopicSelector.of(List.of(), List.of()).with(mirror.config().started()));
     }
 
     /** Plans a mirror that does not exist. No leader runs it, so the logs of existing topics cannot be compared. */

@@ -119,8 +119,11 @@ public final class Syncs {
                 topics -> groupsAtStop.prepareReceipts(topics).thenCompose(prepared -> comparison.compare(topics)),
                 mirror.executor()::post);
         this.clamp = new OffsetClamp(mirror, leaders, synced, covered);
-        this.groups =
-                new SyncTimer(mirror, MirrorMeters.GROUPS, () -> SyncTimer.groupsEveryMs(mirror), this::groupRound);
+        this.groups = new SyncTimer(
+                mirror,
+                MirrorMeters.GROUPS,
+                () -> SyncTimer.groupsEveryMs(mirror, groupSync.spacingMs()),
+                this::groupRound);
         this.onSource = new GroupsOnSource(mirror, source, synced, groupSync.sourceCommits(), moves, groups::soon);
         this.failoverChanges = new FailoverChanges(mirror, leaders, synced, configSync, groupSync, groups);
     }

@@ -214,6 +214,8 @@ public enum Remedy {
     SALVAGE_SCHEMAS_FIRST(
             "Before you append any topic, run `kagami mirrors salvage NAME --topics {topic}` and the command that it prints, which compares the schema IDs"),
     REPEAT_SALVAGE("Repeat the command when that is resolved; it continues where it has stopped"),
+    CHOOSE_LATER_TOPICS(
+            "To mirror all topics, run `kagami mirrors start NAME --topics all`, or give it a pattern. To keep to the present ones, set the mirror config topics.started to an empty value"),
     RESTORE_OR_EXCLUDE(
             "After an outage or a migration, move the source's producers and save their records with `kagami mirrors salvage NAME --topics TOPICS`; topics.exclude ends this report",
             new Destructive(
@@ -228,7 +230,7 @@ public enum Remedy {
     FINISH_GROUP_UPGRADE(
             "Finish any upgrade, resume paused topics and wait for a sync before these applications move. After a failover, set the offsets of a share group before it starts"),
     COPY_ACKNOWLEDGEMENTS(
-            "Where a group has acknowledged nothing yet, set its start offset on the other cluster. For other groups, groups.share.acknowledgements=true and CLUSTER_ACTION there avoid these repeats"),
+            "Where a group has acknowledged nothing yet, set its start offset on the other cluster. Other groups need CLUSTER_ACTION there, and groups.share.acknowledgements=true"),
     ALLOW_CLUSTER_ACTION("Grant it there, or set groups.share.acknowledgements=false"),
     WRITE_DEAD_LETTERS("Let these applications write their failed records to a topic themselves"),
     SET_GROUP_CONFIGS(

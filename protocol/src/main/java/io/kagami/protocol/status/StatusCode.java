@@ -405,6 +405,10 @@ public enum StatusCode {
             Remedy.USE_PREFIX),
     SOURCE_TOPIC_NOT_MIRRORED(LOSES, "source topic {name} is not mirrored: {reason}<; the same applies to {others}>"),
     TOPICS_NOT_MIRRORED(DIFFERS, "not mirrored, or only partially: {topics}"),
+    LATER_TOPICS_UNDECIDED(
+            DIFFERS,
+            "the source's new topics are not mirrored, and nothing says that this is intended",
+            Remedy.CHOOSE_LATER_TOPICS),
     LISTING_FAILED(DIFFERS, "topics.include finds only exact names: {reason}"),
     NO_TOPIC_VISIBLE(
             DIFFERS,
@@ -522,7 +526,7 @@ public enum StatusCode {
             Remedy.FINISH_GROUP_UPGRADE),
     SHARE_REPEATS(
             REPEATS,
-            "these share groups get up to {records} records that they have passed already: {groups}",
+            "these share groups get about {records} records that they had passed at their last sync, and all that they have processed since: {groups}",
             Remedy.COPY_ACKNOWLEDGEMENTS),
     SHARE_STATE_DENIED(
             REPEATS,

@@ -266,6 +266,7 @@ class ReadinessTest {
 
     private static List<Notice> addShareGroup(MirrorWorld world) {
         world.source.shares.enable();
+        world.configs.put("groups.share.acknowledgements", "false");
         world.source
                 .shares
                 .state("workers", "t0", 0)

@@ -301,8 +301,15 @@ final class CutMembers {
         if (current.equals(filters) && mirror.executor().elapsedMs() < listAtMs) {
             return CompletableFuture.completedFuture(null);
         }
-        List<String> include = current.getOrDefault(MirrorKey.TOPICS_INCLUDE, List.of());
-        List<String> exclude = current.getOrDefault(MirrorKey.TOPICS_EXCLUDE, List.of(TopicSelector.EXCLUDE_DEFAULT));
+        // No name may count as new unless commits wait for it, so what a start has left out wins here.
+        List<String> include = Stream.concat(
+                        current.getOrDefault(MirrorKey.TOPICS_INCLUDE, List.of()).stream(),
+                        mirror.config().started().patterns().stream())
+                .toList();
+        List<String> exclude = Stream.concat(
+                        current.getOrDefault(MirrorKey.TOPICS_EXCLUDE, List.of(TopicSelector.EXCLUDE_DEFAULT)).stream(),
+                        mirror.config().started().leftOut().stream())
+                .toList();
         return TopicListing.read(mirror, source, List.of()).thenAccept(listing -> {
             Stream<String> older = listing.metadata().topics().keySet().stream()
                     .filter(name -> !lacks(listing.metadata(), name)
