@@ -161,7 +161,7 @@ public sealed interface TopicRecord extends ClusterRecord {
                         .without(topic)
                         .text()
                         .orElse(null));
-                change.put(new MirrorSpec(mirror.name(), mirror.sourceClusterId(), Map.copyOf(configs)));
+                change.put(mirror.withConfigs(Map.copyOf(configs)));
             }
         }
 
