@@ -301,16 +301,21 @@ class RollingUpgrade {
         Map<String, Long> ends = Eventually.ends(source.bootstrap(), LOADED);
         source.kill(1);
         mirrors(current, 1, "--stop", "--topics", String.join(",", LOADED)).ok();
-        LOADED.forEach(topic -> assertWritable(topic, ends));
+        LOADED.forEach(topic -> assertWritable(topic, ends, 1_000, Long.MAX_VALUE));
     }
 
     private void assertWritable(String topic, Map<String, Long> sourceEnds) {
+        assertWritable(topic, sourceEnds, 1, 1);
+    }
+
+    /** The producer reset takes one offset, and a gap more. */
+    private void assertWritable(String topic, Map<String, Long> sourceEnds, long skippedMin, long skippedMax) {
         try (KafkaProducer<byte[], byte[]> producer = Fill.producer(cluster.bootstrap(), Map.of())) {
             for (int partition = 0; partition < PARTITIONS; partition++) {
                 ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(topic, partition, null, Fill.bytes("new"));
-                assertThat(Fill.get(producer.send(record)).offset())
-                        .as("offset after the producer reset in %s-%d", topic, partition)
-                        .isEqualTo(sourceEnds.get(topic + "-" + partition) + 1);
+                assertThat(Fill.get(producer.send(record)).offset() - sourceEnds.get(topic + "-" + partition))
+                        .as("offsets without records in %s-%d", topic, partition)
+                        .isBetween(skippedMin, skippedMax);
             }
         }
         failedOver.put(topic, content(topic));

@@ -39,6 +39,8 @@ import org.junit.jupiter.api.Test;
  */
 @FullTier
 class StopIT {
+    private static final long GAP = 100;
+
     private static final String TOOL = "org.apache.kafka.tools.DumpLogSegments";
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     /** Behind each step, and in the middle of those that write more than once. */
@@ -65,7 +67,8 @@ class StopIT {
         try (SourceKafka source = SourceKafka.start("stop", SourceKafka.Spec.of(Sources.NEWEST));
                 KagamiProcess kagami = KagamiProcess.start("stop")) {
             topics.forEach(topic -> open.addAll(fill(source, topic)));
-            kagami.createMirror("m", source.bootstrap());
+            // An estimate would differ between the two failovers.
+            kagami.createMirror("m", source.bootstrap(), "failover.offset.gap=" + GAP);
             kagami.startTopics("m", String.join(",", topics));
             Eventually.mirrored(PATIENCE, source.bootstrap(), kagami.bootstrap(), topics);
             Map<String, Long> ends = Eventually.ends(kagami.bootstrap(), topics);
@@ -159,10 +162,10 @@ class StopIT {
         assertThat(operator.partitions("m", topic)).hasSize(2).allMatch(p -> p.state()
                 .equals("STOPPED"));
         Map<String, Long> ends = Eventually.ends(kagami.bootstrap(), List.of(topic));
-        // markers of what was open, and one reset
+        // The markers of what was open and the reset lie within the gap.
         assertThat(ends)
-                .containsEntry(topic + "-0", mirrored.get(topic + "-0") + 2)
-                .containsEntry(topic + "-1", mirrored.get(topic + "-1") + 3);
+                .containsEntry(topic + "-0", mirrored.get(topic + "-0") + GAP)
+                .containsEntry(topic + "-1", mirrored.get(topic + "-1") + GAP);
         try (KafkaProducer<byte[], byte[]> producer =
                 Fill.producer(kagami.bootstrap(), Map.of(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, true))) {
             for (int i = 0; i < 4; i++) {

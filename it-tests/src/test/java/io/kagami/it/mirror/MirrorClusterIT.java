@@ -284,8 +284,8 @@ class MirrorClusterIT {
                                     producer.send(new ProducerRecord<>(topic, partition, null, Fill.bytes("local"))))
                             .offset();
                     assertThat(offset)
-                            .as("offset after the producer reset in %s-%d", topic, partition)
-                            .isEqualTo(ends.get(topic + "-" + partition) + 1);
+                            .as("offset after the gap in %s-%d", topic, partition)
+                            .isGreaterThanOrEqualTo(ends.get(topic + "-" + partition) + 1_000);
                 }
             }
         }

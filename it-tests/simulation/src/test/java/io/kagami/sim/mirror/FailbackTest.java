@@ -167,7 +167,10 @@ class FailbackTest {
                 case "entry" -> !world.ledger().isEmpty();
                 default -> world.log("t0", 0).truncations() > 0;
             });
-            ok(desired == Desired.PAUSED ? world.operator.pause("t0") : world.operator.stop("t0", Permit.FORCE));
+            ok(
+                    desired == Desired.PAUSED
+                            ? world.operator.pause("t0")
+                            : world.operator.stop("t0", Permit.FORCE, Permit.NO_OFFSET_GAP));
             world.run(3000);
             assertThat(logs.entries(Kind.FAILBACK_CUT).size())
                     .isEqualTo(world.log("t0", 0).truncations())

@@ -243,6 +243,20 @@ public final class MirrorWorld {
         return commit == null ? -1 : commit.offset();
     }
 
+    /** As {@link #committed}, but an offset that a failover has moved across its gap counts as the end of the mirrored records. */
+    public long committedBeforeGap(String group, String topic, int partition) {
+        long offset = committed(group, topic, partition);
+        return topic(topic).role().lastStop().hasOffsetGap() ? Math.min(offset, stoppedAt(topic, partition)) : offset;
+    }
+
+    /** Where the mirrored records of a stopped partition end, with those that the stop has restored after a handover. */
+    public long stoppedAt(String topic, int partition) {
+        var position = auditor.stores().position(topic(topic).id(), partition);
+        var copy = topic(topic).partition(partition).mirroring().copyBack();
+        return Math.max(
+                position.endOffset(), copy == null || copy.stopId() != position.stopId() ? 0 : copy.restoredOffset());
+    }
+
     public Node leader(String topic, int partition) {
         return world.node(topic(topic).partition(partition).leader());
     }

@@ -253,7 +253,7 @@ class StopTest {
     void anUnalignedTopicNeedsForceAndTheOthersOfTheCommandStop() {
         simulate(world -> {
             mirrored(world);
-            ok(world.operator.stop("t1"));
+            ok(world.operator.stop("t1", Permit.NO_OFFSET_GAP));
             Stops.slowDown(world);
             world.operator.async(() -> world.operator.start("t1"));
             world.awaitPhase("t1", Phase.LOG_ALIGNMENT);

@@ -127,10 +127,14 @@ final class Stops {
                         batch.epoch() < topic.partition(row.partition()).leaderEpoch());
         assertThat(row.lastMirroredOffset()).isEqualTo(position.endOffset());
         assertThat(row.lastMirroredEpoch()).isEqualTo(position.epoch());
+        long resetOffset = position.endOffset() + row.aborted().size();
         assertThat(row.endOffset())
                 .isEqualTo(log.end())
-                .isEqualTo(position.endOffset() + row.aborted().size() + 1);
-        assertThat(log.batches().subMap(position.endOffset(), log.end() - 1).values())
+                .isEqualTo(
+                        row.offsetGap() == null
+                                ? resetOffset + 1
+                                : row.offsetGap().endOffset());
+        assertThat(log.batches().subMap(position.endOffset(), resetOffset).values())
                 .extracting(batch -> batch.header().producerId())
                 .isEqualTo(row.aborted().stream()
                         .map(Receipt.AbortedTransaction::producerId)

@@ -184,7 +184,7 @@ class CopyBackTest {
             assertThat(world.operator.status(TOPIC, 0).error().code()).isEqualTo(StatusCode.RETENTION_GAP_KEPT.name());
             ok(world.operator.stop(TOPIC, Permit.FORCE));
             assertThat(world.mirror.log(TOPIC, 0).start()).isZero();
-            assertThat(world.mirror.log(TOPIC, 0).end()).isEqualTo(world.log(0).end + 1);
+            assertThat(world.mirror.stoppedAt(TOPIC, 0)).isEqualTo(world.log(0).end);
         });
     }
 
@@ -324,7 +324,7 @@ class CopyBackTest {
             world.mirror.await("the target's value", hasKey);
             ok(world.operator.stop(TOPIC, Permit.FORCE));
             assertThat(hasKey.getAsBoolean()).isFalse();
-            assertThat(world.mirror.log(TOPIC, 0).end()).isEqualTo(world.log(0).end + 1);
+            assertThat(world.mirror.stoppedAt(TOPIC, 0)).isEqualTo(world.log(0).end);
         });
     }
 

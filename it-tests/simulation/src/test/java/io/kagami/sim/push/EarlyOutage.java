@@ -134,7 +134,9 @@ final class EarlyOutage {
     private void requireRestored(int partition, Receipt.PartitionReceipt receipt) {
         long end = ends.get(partition);
         require(
-                receipt.endOffset() == end + 1,
+                receipt.offsetGap() == null
+                        ? receipt.endOffset() == end + 1
+                        : receipt.offsetGap().startOffset() == end,
                 () -> "Offset " + end + " was handed over, but the receipt is " + receipt);
         for (Node node : world.simulated.nodes()) {
             Supplier<ReplicaLog> log = () -> world.mirror.auditor.log(node.id(), world.mirror.topic(TOPIC), partition);
@@ -150,7 +152,7 @@ final class EarlyOutage {
                             end);
             require(difference.isEmpty(), () -> "On " + node + ", " + difference.orElseThrow());
         }
-        long committed = world.mirror.committed(PushWorld.GROUP, TOPIC, partition);
+        long committed = world.mirror.committedBeforeGap(PushWorld.GROUP, TOPIC, partition);
         require(committed == end, () -> "The group has moved from " + end + " to " + committed);
     }
 

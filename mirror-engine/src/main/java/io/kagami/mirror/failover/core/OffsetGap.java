@@ -12,10 +12,16 @@ public record OffsetGap(long knownEnd, long size, boolean estimated) {
     /** In a request, it asks for an estimate. */
     public static final long AUTO = 0;
 
+    /** In a mirror's configs, it turns off the gap that a failover leaves by default. */
+    public static final long NONE = -1;
+
     public static final long SIZE_MAX = MirrorTopicsRequest.OFFSET_GAP_MAX;
 
     /** Covers a partition that was idle or slow until the source fell silent. */
     private static final long ESTIMATE_MIN = 10_000;
+
+    /** The same for a gap that nobody has asked for. A failback must fill it in every idle partition. */
+    private static final long DEFAULT_MIN = 1_000;
 
     private static final double RATE_FACTOR = 4;
 
@@ -27,8 +33,22 @@ public record OffsetGap(long knownEnd, long size, boolean estimated) {
      * @param silentMs since the source's end offset was last measured
      */
     public static OffsetGap estimate(long knownEnd, double peakRate, long silentMs) {
-        double offsets = RATE_FACTOR * peakRate * (Math.max(0, silentMs) + MARGIN_MS) / 1000;
-        return new OffsetGap(knownEnd, Math.max(ESTIMATE_MIN, Math.round(offsets)), true);
+        return new OffsetGap(knownEnd, Math.max(ESTIMATE_MIN, expectedOffsets(peakRate, silentMs)), true);
+    }
+
+    /** As {@link #estimate}, but smaller for an idle partition, and never too large. A negative rate is unknown. */
+    public static OffsetGap byDefault(long knownEnd, double peakRate, long silentMs) {
+        long size = peakRate < 0 ? ESTIMATE_MIN : Math.max(DEFAULT_MIN, expectedOffsets(peakRate, silentMs));
+        return new OffsetGap(knownEnd, Math.min(size, SIZE_MAX), true);
+    }
+
+    /** For a source that ends at this offset. It skips only what a cut removes from the log. */
+    public static OffsetGap upTo(long sourceEnd) {
+        return new OffsetGap(sourceEnd, 0, false);
+    }
+
+    private static long expectedOffsets(double peakRate, long silentMs) {
+        return Math.round(RATE_FACTOR * peakRate * (Math.max(0, silentMs) + MARGIN_MS) / 1000);
     }
 
     /** The addition alone never makes the gap too large. */

@@ -8,6 +8,7 @@ import io.kagami.mirror.ports.FailoverStore.Table;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,14 +18,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Keeps the offset gaps of a mirror's stops, in one row for each topic ID. Used on the mirror's loop only. */
 final class StoredGaps {
+    private static final Logger LOG = LoggerFactory.getLogger(StoredGaps.class);
     private static final int PARTITION_BYTES = 2 * Long.BYTES + 1;
     private static final int DELETIONS_MAX = 10_000;
 
     private final MirrorContext mirror;
     private final Flow flow;
+    /** The rows whose write has not succeeded. They replace what the store has of an earlier failover. */
+    private final Map<String, ByteBuffer> unwritten = new HashMap<>();
 
     StoredGaps(MirrorContext mirror) {
         this.mirror = mirror;
@@ -39,9 +45,11 @@ final class StoredGaps {
     CompletableFuture<Map<MirrorPartition, OffsetGap>> read(List<MirrorPartition> partitions) {
         return load().thenApply(rows -> {
             Map<MirrorPartition, OffsetGap> gaps = new LinkedHashMap<>();
-            partitions.forEach(id -> Optional.ofNullable(rows.get(id.topicId().toString()))
-                    .map(row -> decode(row.slice(), id.partition()))
-                    .ifPresent(gap -> gaps.put(id, gap)));
+            partitions.forEach(
+                    id -> Optional.ofNullable(unwritten.get(id.topicId().toString()))
+                            .or(() -> Optional.ofNullable(rows.get(id.topicId().toString())))
+                            .map(row -> decode(row.slice(), id.partition()))
+                            .ifPresent(gap -> gaps.put(id, gap)));
             return gaps;
         });
     }
@@ -58,8 +66,23 @@ final class StoredGaps {
         return row.flip();
     }
 
+    /** As {@link #write}, but after a failure or this time it goes on, and only this coordinator is sure to know the gaps. */
+    CompletableFuture<Void> writeOrRemember(
+            List<LocalTopic> topics, Function<LocalTopic, List<OffsetGap>> gaps, long patienceMs) {
+        CompletableFuture<Boolean> written = write(topics, gaps).handle((done, failure) -> failure == null);
+        return flow.within(patienceMs, written, false).thenAccept(stored -> {
+            if (!stored) {
+                LOG.atWarn()
+                        .addKeyValue("mirror", mirror.name())
+                        .log("The offset gaps are not stored yet; the failover continues");
+                topics.forEach(topic -> unwritten.put(topic.topicId().toString(), encode(gaps.apply(topic))));
+            }
+        });
+    }
+
     /** It first deletes the rows that no stop uses any more. */
     CompletableFuture<Void> write(List<LocalTopic> topics, Function<LocalTopic, List<OffsetGap>> gaps) {
+        topics.forEach(topic -> unwritten.remove(topic.topicId().toString()));
         CompletableFuture<Void> written = load().thenCompose(this::deleteUnused);
         for (List<LocalTopic> batch : PartitionLeaders.batches(topics)) {
             Map<String, ByteBuffer> rows = new LinkedHashMap<>();

@@ -6,6 +6,14 @@ import org.junit.jupiter.api.Test;
 
 class OffsetGapSizeTest {
     @Test
+    void aDefaultGapIsSmallForAnIdlePartitionAndNeverTooLarge() {
+        assertThat(OffsetGap.byDefault(7, 0, 570_000).size()).isEqualTo(1_000);
+        assertThat(OffsetGap.byDefault(7, -1, 570_000).size()).isEqualTo(10_000);
+        assertThat(OffsetGap.byDefault(7, 1_000, 570_000)).isEqualTo(OffsetGap.estimate(7, 1_000, 570_000));
+        assertThat(OffsetGap.byDefault(7, 1e18, 1L << 50).size()).isEqualTo(OffsetGap.SIZE_MAX);
+    }
+
+    @Test
     void itCountsFromTheHigherEnd() {
         assertThat(new OffsetGap(150, 1_000, false).endOffset(100)).isEqualTo(1_150);
         assertThat(new OffsetGap(150, 1_000, false).endOffset(170)).isEqualTo(1_170);
