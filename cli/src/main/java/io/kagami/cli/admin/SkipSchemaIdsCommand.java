@@ -14,6 +14,7 @@ import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RegistryTopics;
+import io.kagami.protocol.records.SchemaIds;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -22,11 +23,11 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code kagami topics skip-schema-ids}: keeps a schema registry from issuing the IDs that a failover has lost. */
+/** {@code kagami topics skip-schema-ids}: skips the IDs of a schema registry where a failover has not, or too few. */
 @Command(
         name = "skip-schema-ids",
         description = {
-            "Make a schema registry skip IDs after a failover.",
+            "Make a schema registry skip more IDs than a failover does.",
             "Appends a deleted placeholder schema with a higher ID to the registry's topic. A repeat changes nothing."
         },
         footer = "  kagami topics skip-schema-ids --topic _schemas")
@@ -38,7 +39,7 @@ final class SkipSchemaIdsCommand extends AdminCommand {
     private String topic;
 
     @Option(names = "--count", paramLabel = "N", description = "The number of IDs to skip (default: 10000).")
-    private int count = 10_000;
+    private int count = SchemaIds.SKIPPED_BY_DEFAULT;
 
     @Option(
             names = "--context",
@@ -62,13 +63,12 @@ final class SkipSchemaIdsCommand extends AdminCommand {
                 contexts.stream().allMatch(context -> context.matches("\\.?\\w[\\w.-]{0,254}")),
                 "--context takes the names of contexts, such as eu for the subject :.eu:orders-value");
         try (Wire wire = connection.connect(clusters)) {
-            Registry registry = read(wire);
+            SchemaIds registry = read(wire);
             contexts.forEach(context -> registry.expectContext(context.replaceFirst("^\\.", "")));
             boolean skips = !registry.endsWithReservation()
                     || spec.commandLine().getParseResult().hasMatchedOption("--count");
-            Map<String, Long> nextIds = registry.highestIds();
-            nextIds.replaceAll((context, highest) -> highest + (skips ? count : 0) + 1);
-            if (nextIds.values().stream().anyMatch(id -> id > Integer.MAX_VALUE)) {
+            Map<String, Long> nextIds = registry.nextIds(skips ? count : 0);
+            if (!registry.canSkip(skips ? count : 0)) {
                 throw new Refused("Nothing was written, because the next schema ID would exceed " + Integer.MAX_VALUE
                         + ". Give a lower --count.");
             }
@@ -84,7 +84,7 @@ final class SkipSchemaIdsCommand extends AdminCommand {
         return ExitCode.DONE;
     }
 
-    private Registry read(Wire wire) {
+    private SchemaIds read(Wire wire) {
         ClusterMetadata.Topic known = wire.metadata(List.of(topic)).topics().get(topic);
         if (known == null) {
             throw new Refused("There is no topic " + topic + " at " + wire.address());
@@ -93,8 +93,8 @@ final class SkipSchemaIdsCommand extends AdminCommand {
         if (known.partitions().size() != 1) {
             throw notARegistry("it has " + known.partitions().size() + " partitions");
         }
-        Registry registry =
-                Registry.read(new LeaderReader(wire, known, known.partitions().get(0), screen::printError));
+        SchemaIds registry = new SchemaIds();
+        Registry.replay(new LeaderReader(wire, known, known.partitions().get(0), screen::printError), registry::replay);
         if (registry.isForeign() || (registry.isEmpty() && !RegistryTopics.isLikely(topic, 1, true))) {
             throw notARegistry("it has no registry's records");
         }

@@ -148,9 +148,14 @@ public interface LocalPartitions {
      * What a stop left behind the mirrored records; as long as it is in the log this can be asked at any time.
      *
      * @param lastTimestampMs largest timestamp of the last mirrored batch, -1 when there is none or it is gone
-     * @param endOffset log end right after the reset and its offset gap, -1 when it is not there
+     * @param endOffset log end right after the reset, its offset gap and the reservations, -1 when it is not there
+     * @param reservations the records that skip a schema registry's IDs; 0 from a leader of an earlier release
      */
-    record StopMarks(long lastTimestampMs, List<AbortedTransaction> aborted, long endOffset) {}
+    record StopMarks(long lastTimestampMs, List<AbortedTransaction> aborted, long endOffset, int reservations) {
+        public StopMarks(long lastTimestampMs, List<AbortedTransaction> aborted, long endOffset) {
+            this(lastTimestampMs, aborted, endOffset, 0);
+        }
+    }
 
     /** @param mirroredEnd end of the mirrored records, exclusive */
     CompletionStage<StopMarks> stopMarks(MirrorPartition partition, long mirroredEnd);

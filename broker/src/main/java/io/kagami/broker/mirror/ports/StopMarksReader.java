@@ -9,6 +9,9 @@ import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
 import io.kagami.mirror.ports.LocalPartitions.StopMarks;
 import io.kagami.protocol.ledger.Receipt.AbortedTransaction;
+import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.RecordBatches;
+import io.kagami.protocol.records.SchemaIds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -16,7 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Reads in a log what a stop wrote behind the mirrored records: the markers, the reset, and its copies that span an offset gap. */
+/** Reads in a log what a stop wrote behind the mirrored records: the markers, the reset, its copies that span an offset gap, and the reservations of schema IDs. */
 final class StopMarksReader {
     private static final int READ_BYTES = 64 * 1024;
 
@@ -24,6 +27,7 @@ final class StopMarksReader {
     private final List<AbortedTransaction> aborted = new ArrayList<>();
     private final Map<Long, Long> firstOffsets = new HashMap<>();
     private long endOffset = -1;
+    private int reservations;
 
     private StopMarksReader(LogView view) {
         this.view = view;
@@ -35,7 +39,7 @@ final class StopMarksReader {
         try {
             long timestampMs = withTimestamp ? reader.timestampBelow(mirroredEnd) : -1;
             reader.walk(mirroredEnd);
-            return new StopMarks(timestampMs, reader.aborted, reader.endOffset);
+            return new StopMarks(timestampMs, reader.aborted, reader.endOffset, reader.reservations);
         } catch (IOException e) {
             throw new StorageFault("cannot read the end of the mirrored records: " + e.getMessage(), e);
         }
@@ -75,6 +79,12 @@ final class StopMarksReader {
             return true;
         }
         if (endOffset >= 0) {
+            BatchView next = RecordBatches.of(batches.slice(at, BatchHeader.sizeInBytes(batches, at)))
+                    .get(0);
+            if (next.baseOffset() == endOffset && SchemaIds.isReservation(next)) {
+                endOffset = next.lastOffset() + 1;
+                reservations = (int) (endOffset - next.baseOffset());
+            }
             return false;
         }
         if (control.type() == ControlRecord.ABORT) {

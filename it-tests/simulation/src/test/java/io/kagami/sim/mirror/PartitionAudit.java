@@ -12,6 +12,8 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.sync.configs.core.ConfigRules;
 import io.kagami.protocol.ledger.LedgerEntry;
+import io.kagami.protocol.records.RecordBatches;
+import io.kagami.protocol.records.SchemaIds;
 import io.kagami.sim.mirror.Auditor.Sighting;
 import io.kagami.sim.mirror.ReplicaLog.Stored;
 import io.kagami.sim.source.Source;
@@ -243,7 +245,7 @@ final class PartitionAudit {
         }
         if (origin == null) {
             boolean mayBeLocal = source.env.nowMs() - lastWritableMs < auditor.inFlightMs()
-                    || ((added.header().isControlBatch() || added.next() <= handedOverEnd())
+                    || ((added.header().isControlBatch() || added.next() <= handedOverEnd() || skipsSchemaIds(added))
                             && topic.desired() == Desired.STOPPED)
                     || (!fresh
                             && (known || lastWritableMs >= 0 || added.header().isControlBatch()));
@@ -275,6 +277,11 @@ final class PartitionAudit {
         return isPadding(added)
                 ? earlier.header().isTransactional()
                 : contents(earlier.records()).containsAll(contents(added.records()));
+    }
+
+    private static boolean skipsSchemaIds(Stored batch) {
+        return SchemaIds.isReservation(
+                RecordBatches.of(batch.records().buffer()).get(0));
     }
 
     private static boolean isPadding(Stored batch) {

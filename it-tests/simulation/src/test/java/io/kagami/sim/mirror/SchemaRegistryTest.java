@@ -6,16 +6,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.records.RegistryTopics;
 import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.mirror.Operator.CliResult;
+import io.kagami.sim.world.Node;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.IsolationLevel;
@@ -25,6 +26,8 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A registry that issues its highest ID plus one. The source gives ID 2 to a schema that is not mirrored. */
 class SchemaRegistryTest {
@@ -33,18 +36,22 @@ class SchemaRegistryTest {
 
     private void simulate(String topic, Runnable scenario) {
         MirrorWorld.simulate(1, 1, Map.of(), simulated -> {
-            world = simulated;
-            schemas = new TopicPartition(topic, 0);
-            world.source.holes = 0;
-            world.configs.put("topics.include", ".*");
-            world.source.configs.put(topic, Map.of("cleanup.policy", "compact"));
-            world.source.create(topic, 1);
-            world.source.create("payments", 1);
-            world.source.log(topic, 0).put(schema("orders", 1));
-            world.startMirror();
-            world.awaitEqual();
+            mirror(simulated, topic);
             scenario.run();
         });
+    }
+
+    private void mirror(MirrorWorld simulated, String topic) {
+        world = simulated;
+        schemas = new TopicPartition(topic, 0);
+        world.source.holes = 0;
+        world.configs.put("topics.include", ".*");
+        world.source.configs.put(topic, Map.of("cleanup.policy", "compact"));
+        world.source.create(topic, 1);
+        world.source.create("payments", 1);
+        world.source.log(topic, 0).put(schema("orders", 1));
+        world.startMirror();
+        world.awaitEqual();
     }
 
     private SimpleRecord schema(String subject, long id) {
@@ -69,7 +76,10 @@ class SchemaRegistryTest {
     }
 
     private void register(String subject) {
-        long id = ids().stream().reduce(0L, Math::max) + 1;
+        register(subject, ids().stream().reduce(0L, Math::max) + 1);
+    }
+
+    private void register(String subject, long id) {
         world.applications.records.produce(
                 schemas, null, MemoryRecords.withRecords(Compression.NONE, schema(subject, id)));
     }
@@ -104,29 +114,105 @@ class SchemaRegistryTest {
                 .orElseThrow());
     }
 
-    @Test
-    void thePrintedCommandSkipsTheLostIdsSoThatTheirSchemasCanReturn() {
-        simulate("prod.schemas", () -> {
-            assertThat(world.operator.stop("all", Permit.DRY_RUN).notices())
-                    .contains(RegistryTopics.notReady("prod.schemas", false));
-            assertThat(failOver().notices())
-                    .filteredOn(notice -> notice.is(StatusCode.REGISTRY_NOT_READY))
-                    .containsExactly(RegistryTopics.notReady("prod.schemas", false));
-            assertThat(world.operator.receipts())
-                    .filteredOn(receipt -> receipt.differenceCodes().stream()
-                            .anyMatch(code -> code.code().equals(StatusCode.REGISTRY_NOT_READY.name())))
-                    .extracting(Receipt::topic)
-                    .containsExactly("prod.schemas");
-            assertThat(world.operator
-                            .cli("mirrors", "receipt", MirrorWorld.MIRROR)
-                            .err())
-                    .contains("`kagami topics skip-schema-ids --topic prod.schemas --bootstrap-server ");
-
+    @ParameterizedTest
+    @ValueSource(strings = {"_schemas", "store"})
+    void theFailoverSkipsTheLostIdsSoThatTheirSchemasCanReturn(String topic) {
+        simulate(topic, () -> {
+            assertThat(codes(world.operator.stop("all", Permit.DRY_RUN).notices()))
+                    .doesNotContain(StatusCode.REGISTRY_NOT_READY);
+            assertThat(codes(failOver().notices())).doesNotContain(StatusCode.REGISTRY_NOT_READY);
+            assertThat(records()).extracting(Record::offset).contains(endOffset(schemas) - 1);
             assertThat(skipIds().exitCode()).isZero();
+
             register("refunds");
             assertThat(salvageSchemas().exitCode()).isZero();
             assertThat(ids()).containsExactly(1L, 10_001L, 10_002L, 2L);
             assertThat(codes(ok(append()))).contains(StatusCode.TAIL_APPENDED);
+        });
+    }
+
+    @Test
+    void aKillAtAnyStepSkipsTheIdsOnce() {
+        CrashPoint.sweep((simulated, crash) -> {
+            mirror(simulated, "_schemas");
+            world.source.stopAll();
+            crash.during(
+                    () -> ok(world.operator.stop("all")),
+                    () -> Stops.all(world, Phase.STOPPED),
+                    world.random.nextBoolean());
+            assertThat(codes(ok(world.operator.stop("all")).notices())).doesNotContain(StatusCode.REGISTRY_NOT_READY);
+            assertThat(ids()).containsExactly(1L, 10_001L);
+        });
+    }
+
+    @Test
+    void aLeaderThatFailsDuringTheStopLeavesEqualReplicasWithOneSkip() {
+        MirrorWorld.simulate(3, 3, Map.of("mirror.state.topic.num.partitions", "1"), simulated -> {
+            mirror(simulated, "_schemas");
+            world.source.stopAll();
+            world.world.nodes().forEach(node -> node.data().slow(20));
+            world.operator.async(() -> world.operator.stop("all"));
+            world.await(
+                    "the skip",
+                    () -> world.log("_schemas", 0).end() > 1
+                            && !world.log("_schemas", 0)
+                                    .batches()
+                                    .lastEntry()
+                                    .getValue()
+                                    .header()
+                                    .isControlBatch());
+            Node former = world.failOver("_schemas", 0);
+            world.await("the stop", () -> Stops.all(world, Phase.STOPPED));
+            former.start();
+            world.restartAll();
+            register("refunds");
+            assertThat(ids()).containsExactly(1L, 10_001L, 10_002L);
+        });
+    }
+
+    @Test
+    void aRestoreRemovesTheSkipAsIfNobodyHadWritten() {
+        simulate("_schemas", () -> {
+            failOver();
+            assertThat(codes(ok(world.operator.restore("all")))).doesNotContain(StatusCode.RESTORE_RECOPIES);
+            world.awaitEqual();
+            assertThat(ids()).containsExactly(1L, 2L);
+
+            ok(world.operator.stop("all"));
+            assertThat(ids()).containsExactly(1L, 2L, 10_002L);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTopicWithOtherRecordsGetsNoSchema(boolean empty) {
+        simulate("store", () -> {
+            world.source.configs.put("my-schemas", Map.of("cleanup.policy", "compact"));
+            world.source.create("my-schemas", 1);
+            SimpleRecord other = new SimpleRecord(world.source.env.wallMs(), new byte[1], new byte[1]);
+            world.source.log("store", 0).put(other);
+            if (!empty) {
+                world.source.log("my-schemas", 0).put(other);
+            }
+            world.awaitEqual();
+            ok(world.operator.stop("all"));
+            for (String topic : List.of("store", "my-schemas")) {
+                assertThat(endOffset(new TopicPartition(topic, 0))).isEqualTo(world.source.log(topic, 0).end + 1);
+            }
+        });
+    }
+
+    @Test
+    void aFailoverThatCannotSkipTheIdsFinishesAndSaysSo() {
+        simulate("_schemas", () -> {
+            world.source.log("_schemas", 0).put(schema("last", Integer.MAX_VALUE - 5));
+            world.awaitEqual();
+            assertThat(failOver().notices()).contains(RegistryTopics.notReady("_schemas", false));
+            assertThat(ids()).hasSize(2);
+            assertThat(world.operator
+                            .cli("mirrors", "receipt", MirrorWorld.MIRROR)
+                            .err())
+                    .contains("`kagami topics skip-schema-ids --topic _schemas --bootstrap-server ");
         });
     }
 
@@ -160,7 +246,7 @@ class SchemaRegistryTest {
     void aReusedIdStopsTheSalvageBeforeAnyTopicChanges() {
         simulate("_schemas", () -> {
             failOver();
-            register("refunds");
+            register("refunds", 2);
             TopicPartition payments = new TopicPartition("payments", 0);
             long endOffset = endOffset(payments);
 
@@ -169,7 +255,7 @@ class SchemaRegistryTest {
             assertThat(append().topics()).hasSize(2).allMatch(topic -> topic.causes()
                     .contains(StatusCode.REGISTRY_TAIL.of("_schemas")));
             assertThat(salvageSchemas().exitCode()).isEqualTo(1);
-            assertThat(ids()).containsExactly(1L, 2L);
+            assertThat(ids()).containsExactly(1L, 10_001L, 2L);
             assertThat(endOffset(payments)).isEqualTo(endOffset);
         });
     }
@@ -178,10 +264,10 @@ class SchemaRegistryTest {
     void schemasAreNotAppendedUncheckedWhateverTheTopicIsCalled() {
         simulate("store", () -> {
             assertThat(codes(failOver().notices())).doesNotContain(StatusCode.REGISTRY_NOT_READY);
-            register("refunds");
+            register("refunds", 2);
             world.await("the append is refused", () -> codes(append()).contains(StatusCode.TAIL_NOT_SAVED));
             assertThat(salvageSchemas().exitCode()).isEqualTo(1);
-            assertThat(ids()).containsExactly(1L, 2L);
+            assertThat(ids()).containsExactly(1L, 10_001L, 2L);
         });
     }
 

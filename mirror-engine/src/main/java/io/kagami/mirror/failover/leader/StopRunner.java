@@ -89,6 +89,7 @@ public final class StopRunner {
         private final HandoverRestore handover;
         private final CutSteps cut;
         private final UndoSteps undo;
+        private final SchemaIdSkip schemaIds;
         private StopSequence sequence;
 
         /** The offset at which the log must continue; 0 without an offset gap, and -1 until the coordinator has been asked. */
@@ -105,6 +106,7 @@ public final class StopRunner {
             this.cut = new CutSteps(cuts, part, topic);
             this.undo = new UndoSteps(mirror, events, positions, restoredChunks, part, topic);
 
+            this.schemaIds = new SchemaIdSkip(mirror, part, topic);
             this.gapEnd = topic.role().lastStop().hasOffsetGap() ? -1 : 0;
             this.handover = new HandoverRestore(mirror, restoredChunks, part);
         }
@@ -187,7 +189,9 @@ public final class StopRunner {
         private void reset() {
             if (gapEnd >= 0) {
                 await(
-                        mirror.local().resetProducers(part.id(), sequence.epoch(), gapEnd),
+                        schemaIds.after(
+                                () -> mirror.local().resetProducers(part.id(), sequence.epoch(), gapEnd),
+                                sequence.position()),
                         reset -> sequence.reset(at(reset.position()), reset.maxProducerId()));
                 return;
             }

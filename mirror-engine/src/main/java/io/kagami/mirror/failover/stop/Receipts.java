@@ -452,9 +452,8 @@ public final class Receipts {
                 new ArrayList<>(assessor.differences(topic, statuses, findings.defects(), cut != null, silent));
         differences.addAll(findings.omitted().apply(topic.name()));
         differences.addAll(syncs.covered().risks(topic, offsets));
-        if (!topic.role().wasDrained()) {
-            RegistryNotices.afterStop(mirror, topic, false).ifPresent(differences::add);
-        }
+        RegistryNotices.afterFailover(mirror, topic, partitions.get(0).report().marks())
+                .ifPresent(differences::add);
         ReceiptGroups groups = groups(offsets);
         ReceiptDraft draft = new ReceiptDraft(
                 mirror.name(),

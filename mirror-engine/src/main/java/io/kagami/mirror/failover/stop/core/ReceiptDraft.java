@@ -171,18 +171,19 @@ public record ReceiptDraft(
                 sourceClusterId != null,
                 remarks.isEmpty() ? null : String.join("; ", remarks),
                 part.leftOut());
-        return row.with(gap(row, part.gap()), withCodes ? part.truncated() : null);
+        return row.with(gap(row, part.gap(), marks.reservations()), withCodes ? part.truncated() : null);
     }
 
     /** A log that ends below its gap has not got it. */
-    private static Receipt.Gap gap(PartitionReceipt row, OffsetGap gap) {
+    private static Receipt.Gap gap(PartitionReceipt row, OffsetGap gap, int reservations) {
         if (gap == null || row.lastMirroredOffset() < 0) {
             return null;
         }
         long endOffset = gap.endOffset(row.lastMirroredOffset());
         return row.endOffset() >= 0 && row.endOffset() < endOffset
                 ? null
-                : new Receipt.Gap(row.lastMirroredOffset(), Math.max(endOffset, row.endOffset()), gap.estimated());
+                : new Receipt.Gap(
+                        row.lastMirroredOffset(), Math.max(endOffset, row.endOffset() - reservations), gap.estimated());
     }
 
     private static List<Notice> gapDifferences(List<PartitionReceipt> rows) {
