@@ -401,6 +401,23 @@ class RestoreTest {
         world.auditor.claims().checkRestored("t0");
     }
 
+    @Test
+    void aPatternLeavesOutADrainedTopicThatHasTakenWrites() {
+        MirrorWorld.simulate(started -> {
+            world = started;
+            Stops.mirrored(world);
+            ok(world.operator.drain("all", 30_000));
+            world.applications.produce("t0", 1);
+
+            MirrorResponse response = ok(world.operator.restore("all"));
+
+            assertThat(response.topics()).extracting(result -> result.topic()).containsExactly("t1");
+            assertThat(response.notices()).containsExactly(StatusCode.RESTORE_LEAVES_OUT.of("t0"));
+            assertThat(world.writable("t0", 1)).isTrue();
+            assertThat(codes(ok(world.operator.restore("t0")))).contains(StatusCode.RESTORE_TRUNCATES);
+        });
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     @Tag("full")
