@@ -13,6 +13,7 @@ import io.kagami.it.support.RawComparer;
 import io.kagami.it.support.SourceKafka;
 import io.kagami.it.support.Sources;
 import io.kagami.it.support.TestDirs;
+import io.kagami.protocol.status.StatusCode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -75,6 +76,9 @@ class ActiveActiveIT {
                 each.mirrors("start", "peer", "--topics", "all").ok();
             }
             assertThat(a.mirrors("failover", "peer", "--topics", "all", "--yes", "--json")
+                            .out())
+                    .contains(StatusCode.STOP_OF_PEER_COPY.name());
+            assertThat(a.mirrors("failover", "peer", "--topics", "all", "--force", "--yes", "--json")
                             .ok()
                             .out())
                     .doesNotContain("b.a.orders");

@@ -496,6 +496,10 @@ public final class SourceCluster {
         return respondedAtMs < 0 ? Long.MAX_VALUE : mirror.executor().elapsedMs() - respondedAtMs;
     }
 
+    Set<String> knownTopics() {
+        return topics.keySet();
+    }
+
     public boolean knows(String topic) {
         return topics.containsKey(topic);
     }

@@ -57,6 +57,8 @@ public final class SourceMirrors {
     /** False while the source is known not to support mirrors. */
     private boolean supported = true;
 
+    private boolean responded;
+
     private record Key(Uuid topicId, int partition) {}
 
     /**
@@ -150,6 +152,19 @@ public final class SourceMirrors {
                 // The original has been deleted.
                 .orElseGet(
                         () -> !mirror.config().prefix().isEmpty() && loop(topic).isPresent());
+    }
+
+    /** Whether the source has told of its mirrors since this node began to run the mirror. */
+    public boolean hasResponded() {
+        return responded;
+    }
+
+    /** Whether a mirror on the source, or a MirrorMaker, copies topics of the destination there, according to the last responses. */
+    public boolean copiesDestination() {
+        return views.values().stream()
+                        .anyMatch(view ->
+                                !view.ended() && mirror.cluster().clusterId().equals(view.sourceClusterId()))
+                || source.knownTopics().stream().anyMatch(this::isMirrorMakerCopy);
     }
 
     /** Whether the mirror has the topic, or will discover and copy it. */
@@ -246,6 +261,7 @@ public final class SourceMirrors {
         if (response.ok()) {
             views = response.topics();
             supported = response.hasMirrors();
+            responded = true;
         }
     }
 
