@@ -7,6 +7,7 @@ import io.kagami.mirror.failover.core.Drain;
 import io.kagami.mirror.failover.stop.core.DrainRound;
 import io.kagami.mirror.failover.stop.core.DrainState;
 import io.kagami.mirror.failover.stop.core.DrainState.Step;
+import io.kagami.mirror.failover.stop.core.Ties;
 import io.kagami.mirror.forward.coordinator.ForwardReport;
 import io.kagami.mirror.forward.coordinator.Switchovers;
 import io.kagami.mirror.loop.Stages;
@@ -82,6 +83,8 @@ final class DrainRun implements Steps<DrainState> {
     private final Set<String> discovered = new HashSet<>();
     private Set<String> sourceTopics = Set.of();
     private DrainRounds observed;
+    /** As of the last sync. */
+    private Ties ties = Ties.NONE;
 
     /** Of the last comparison. */
     private Map<String, List<Notice>> differences = Map.of();
@@ -157,7 +160,8 @@ final class DrainRun implements Steps<DrainState> {
         return switch (state.step()) {
             case BEGIN, WAIT, CONFIRM, RETRY -> round(current).thenApply(round -> onRound(state, round, current));
             case COMPARE -> compare(state).thenApply(state::afterComparison);
-            case SYNC -> sync(state).thenApply(state::afterSync);
+            case SYNC ->
+                sync(state).thenCompose(failures -> readTies(state).thenApply(read -> state.afterSync(failures)));
             case CLOSE -> close(state).thenApply(state::afterHold);
             case QUIESCE -> attempt.isQuiet().thenApply(state::afterHold);
             case PROVE -> attempt.prove().thenApply(ends -> state.afterProof(ends, nowMs()));
@@ -237,7 +241,7 @@ final class DrainRun implements Steps<DrainState> {
     }
 
     private DrainState onRound(DrainState state, DrainRound round, BooleanSupplier current) {
-        DrainState next = state.afterRound(round, nowMs());
+        DrainState next = state.afterRound(round, ties, nowMs());
         if (current.getAsBoolean()) {
             stop.operation()
                     .advance(
@@ -281,6 +285,12 @@ final class DrainRun implements Steps<DrainState> {
                     obstacles.forEach((topic, obstacle) -> failures.putIfAbsent(topic, List.of(obstacle)));
                     return failures;
                 });
+    }
+
+    private CompletableFuture<Void> readTies(DrainState state) {
+        return new DrainTies(mirror, leaders, syncs)
+                .among(stop.selection().topics(), state.topics())
+                .thenAccept(found -> ties = found);
     }
 
     private CompletableFuture<Boolean> close(DrainState state) {

@@ -105,6 +105,11 @@ public record DrainState(
     }
 
     public DrainState afterRound(DrainRound observed, long nowMs) {
+        return afterRound(observed, Ties.NONE, nowMs);
+    }
+
+    /** @param ties as of the last sync */
+    public DrainState afterRound(DrainRound observed, Ties ties, long nowMs) {
         Map<String, List<Notice>> waiting = new HashMap<>();
         Map<MirrorPartition, Drain> ends = new HashMap<>();
         observed.topics()
@@ -126,10 +131,10 @@ public record DrainState(
                         .collect(Collectors.toSet()),
                 ends,
                 watching ? times.startedAtMs + WATCH_MS : times.deadlineMs());
-        return decide(complete, next, nowMs);
+        return decide(complete, next, ties, nowMs);
     }
 
-    private DrainState decide(List<String> complete, Round next, long nowMs) {
+    private DrainState decide(List<String> complete, Round next, Ties ties, long nowMs) {
         boolean late = nowMs >= next.lateAtMs;
         if (!late && !next.waiting.isEmpty()) {
             // Synced offsets would be old by the time that the other topics are complete.
@@ -144,8 +149,14 @@ public record DrainState(
             return new DrainState(
                     times, Step.COMPARE, late && !healthy.isEmpty() ? healthy : complete, late, next, failures, 0);
         }
-        Step step = drained.stream().anyMatch(next.forwarded::contains) ? Step.CLOSE : Step.END;
-        return new DrainState(times, step, drained, last, next, failures, nowMs + proofMs());
+        Map<String, Notice> held = ties.heldBack(drained);
+        List<String> moving =
+                drained.stream().filter(topic -> !held.containsKey(topic)).toList();
+        Map<String, List<Notice>> waiting = new HashMap<>(next.waiting);
+        held.forEach((topic, cause) -> waiting.put(topic, List.of(cause)));
+        Round decided = new Round(waiting, next.complete, next.forwarded, next.ends, next.lateAtMs);
+        Step step = moving.stream().anyMatch(next.forwarded::contains) ? Step.CLOSE : Step.END;
+        return new DrainState(times, step, moving, last, decided, failures, nowMs + proofMs());
     }
 
     public long proofMs() {
