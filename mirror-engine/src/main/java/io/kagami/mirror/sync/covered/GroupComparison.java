@@ -205,7 +205,14 @@ public final class GroupComparison {
                                     standing.subscribed().contains(at.topic()),
                                     startOffset);
                     rows.add(new Row(
-                            group, at, offset, last, ageMs, named ? difference : null, offset <= startOffset, moved));
+                            group,
+                            at,
+                            offset,
+                            last,
+                            ageMs,
+                            named ? difference : null,
+                            ranges.withoutGap(at, offset) <= startOffset,
+                            moved));
                 }
             }
         });
@@ -246,7 +253,10 @@ public final class GroupComparison {
             Notice notice = kind.notice(Texts.named(groups.values(), GroupComparison::text));
             // A group without an offset starts where its auto.offset.reset says.
             boolean unset = groups.values().stream().flatMap(List::stream).anyMatch(row -> row.offset() < 0);
-            notices.add(unset ? Consequence.SKIPS.mark(notice) : notice);
+            // On the source too, a group cannot read the records that were purged there.
+            boolean purged = kind == GroupDifference.AHEAD
+                    && groups.values().stream().flatMap(List::stream).allMatch(Row::isExpected);
+            notices.add(unset ? Consequence.SKIPS.mark(notice) : purged ? Consequence.DIFFERS.mark(notice) : notice);
         });
         topics.stream()
                 .filter(failures::containsKey)
