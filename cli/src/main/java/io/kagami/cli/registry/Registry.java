@@ -12,16 +12,14 @@ import io.kagami.protocol.records.MalformedRecords;
 import io.kagami.protocol.records.RecordView;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /** The IDs and versions that a schema registry has issued, according to its topic. Not thread-safe. */
 public final class Registry {
     private static final int INFLATED_BYTES_MAX = 256 << 20;
-    private static final String RESERVED_SUBJECT = "kagami-skipped-ids";
 
     private record Id(String context, long number) {
         static Id of(Schema schema) {
@@ -36,42 +34,34 @@ public final class Registry {
     private final Map<Id, Schema> byId = new HashMap<>();
 
     private final Map<Version, Schema> byVersion = new HashMap<>();
-    private final Map<String, Long> highestByContext = new TreeMap<>(Map.of("", 0L));
+
     private final Set<Version> refusedVersions = new HashSet<>();
-    private boolean hasOwnRecords;
-    private boolean hasForeignRecords;
-    private boolean endsWithReservation;
 
     private Registry() {}
 
     /** Reads the whole partition. Like the registries, it does not hide aborted records. */
     public static Registry read(LeaderReader partition) {
         Registry registry = new Registry();
-        long endOffset = partition.highWatermark();
-        for (long offset = partition.startOffset(); offset < endOffset; ) {
-            for (BatchView batch : partition.batches(offset)) {
-                registry.replay(batch);
-                offset = batch.lastOffset() + 1;
-            }
-        }
+        replay(
+                partition,
+                batch -> batch.forEach(INFLATED_BYTES_MAX, record -> RegistryRecord.parse(record)
+                        .ifPresent(registry::apply)));
         return registry;
     }
 
-    private void replay(BatchView batch) {
-        endsWithReservation = false;
-        if (batch.control()) {
-            return;
-        }
-        try {
-            batch.forEach(INFLATED_BYTES_MAX, record -> {
-                Optional<RegistryRecord> parsed = RegistryRecord.parse(record);
-                hasOwnRecords |= parsed.isPresent();
-                hasForeignRecords |= parsed.isEmpty();
-                endsWithReservation = parsed.orElse(null) instanceof Schema schema && isReservation(schema);
-                parsed.ifPresent(this::apply);
-            });
-        } catch (MalformedRecords e) {
-            throw new Refused("The topic is corrupt at offset " + batch.baseOffset() + ": " + e.getMessage(), e);
+    /** Passes on every batch of the partition, and refuses one that is corrupt. */
+    public static void replay(LeaderReader partition, Consumer<BatchView> reader) {
+        long endOffset = partition.highWatermark();
+        for (long offset = partition.startOffset(); offset < endOffset; ) {
+            for (BatchView batch : partition.batches(offset)) {
+                try {
+                    reader.accept(batch);
+                } catch (MalformedRecords e) {
+                    throw new Refused(
+                            "The topic is corrupt at offset " + batch.baseOffset() + ": " + e.getMessage(), e);
+                }
+                offset = batch.lastOffset() + 1;
+            }
         }
     }
 
@@ -79,55 +69,9 @@ public final class Registry {
         if (record instanceof Schema schema) {
             byId.put(Id.of(schema), schema);
             byVersion.put(schema.version(), schema);
-            highestByContext.merge(schema.version().context(), schema.id(), Math::max);
         } else if (record instanceof Tombstone tombstone) {
             byVersion.remove(tombstone.version());
         }
-    }
-
-    /** Whether the topic has records, and none of them is a registry's. */
-    public boolean isForeign() {
-        return hasForeignRecords && !hasOwnRecords;
-    }
-
-    public boolean isEmpty() {
-        return !hasForeignRecords && !hasOwnRecords;
-    }
-
-    /** Whether nothing has followed the last {@link #reservations}, not even the control record of another failover. */
-    public boolean endsWithReservation() {
-        return endsWithReservation;
-    }
-
-    /** The highest ID of each context, by its prefix. The default context is always present. */
-    public Map<String, Long> highestIds() {
-        return new TreeMap<>(highestByContext);
-    }
-
-    /** Adds a context whose schemas may all be lost. Its name has no leading dot. */
-    public void expectContext(String name) {
-        endsWithReservation &= highestByContext.putIfAbsent(":." + name + ":", 0L) != null;
-    }
-
-    /**
-     * The records that make a registry skip this many IDs in each context. Both registries continue after the highest ID that they have read,
-     * also if its schema is soft-deleted, which hides it from their listings.
-     */
-    public List<RecordView> reservations(int count, long timestamp) {
-        return highestIds().entrySet().stream()
-                .map(highest -> reservation(highest.getKey(), highest.getValue() + count))
-                .map(schema -> schema.asDeleted(timestamp))
-                .toList();
-    }
-
-    /** The ID is also the version, so that no reservation replaces another. No application registers this schema. */
-    private static Schema reservation(String context, long id) {
-        String text = "{\"type\":\"fixed\",\"name\":\"KagamiSkippedTo" + id + "\",\"size\":1}";
-        return new Schema(new Version(context + RESERVED_SUBJECT, id), id, text, List.of());
-    }
-
-    private static boolean isReservation(Schema schema) {
-        return schema.version().subject().equals(schema.version().context() + RESERVED_SUBJECT);
     }
 
     /** Adds a record of another history of the topic, unless it would give an ID or a version a second meaning. Call it in offset order. */

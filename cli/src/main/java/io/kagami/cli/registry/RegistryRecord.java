@@ -1,10 +1,7 @@
 package io.kagami.cli.registry;
 
-import io.kagami.protocol.JsonText;
 import io.kagami.protocol.records.RecordView;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.util.LinkedHashMap;
+import io.kagami.protocol.records.SchemaIds;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -26,23 +23,7 @@ public sealed interface RegistryRecord {
     }
 
     /** A registration, or the soft deletion that repeats it. */
-    record Schema(Version version, long id, String text, List<Version> references) implements RegistryRecord {
-        /** The record of a soft-deleted schema. Karapace changes its own key format if the fields of a key have another order. */
-        RecordView asDeleted(long timestamp) {
-            Map<String, Object> key = new LinkedHashMap<>();
-            key.put("keytype", "SCHEMA");
-            key.put("subject", version.subject());
-            key.put("version", version.number());
-            key.put("magic", 1);
-            Map<String, Object> value = new LinkedHashMap<>();
-            value.put("subject", version.subject());
-            value.put("version", version.number());
-            value.put("id", id);
-            value.put("schema", text);
-            value.put("deleted", true);
-            return new RecordView(-1, timestamp, bytes(key), bytes(value), List.of());
-        }
-    }
+    record Schema(Version version, long id, String text, List<Version> references) implements RegistryRecord {}
 
     /** The permanent deletion of a version. */
     record Tombstone(Version version) implements RegistryRecord {}
@@ -55,7 +36,7 @@ public sealed interface RegistryRecord {
 
     /** Empty if no registry would accept the record. */
     static Optional<RegistryRecord> parse(RecordView record) {
-        Map<?, ?> key = object(record.key());
+        Map<?, ?> key = SchemaIds.object(record.key());
         if (!(key.get("keytype") instanceof String type)) {
             return Optional.empty();
         }
@@ -64,7 +45,7 @@ public sealed interface RegistryRecord {
                 version(key)
                         .flatMap(version -> record.value() == null
                                 ? Optional.of(new Tombstone(version))
-                                : schema(version, object(record.value())));
+                                : schema(version, SchemaIds.object(record.value())));
             case "DELETE_SUBJECT", "CLEAR_SUBJECT" ->
                 Optional.of(
                         record.value() != null && key.get("subject") instanceof String subject
@@ -89,22 +70,5 @@ public sealed interface RegistryRecord {
         return value.get("id") instanceof Long id
                 ? Optional.of(new Schema(version, id, Objects.toString(value.get("schema"), ""), references))
                 : Optional.empty();
-    }
-
-    /** Empty unless the bytes are a JSON object. */
-    private static Map<?, ?> object(ByteBuffer bytes) {
-        if (bytes == null || !bytes.hasRemaining() || bytes.get(bytes.position()) != '{') {
-            return Map.of();
-        }
-        try {
-            return (Map<?, ?>) JsonText.read(
-                    StandardCharsets.UTF_8.decode(bytes.duplicate()).toString());
-        } catch (IllegalArgumentException notJson) {
-            return Map.of();
-        }
-    }
-
-    private static ByteBuffer bytes(Map<String, Object> fields) {
-        return ByteBuffer.wrap(JsonText.write(fields).getBytes(StandardCharsets.UTF_8));
     }
 }

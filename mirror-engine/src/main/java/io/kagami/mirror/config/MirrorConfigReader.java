@@ -165,7 +165,7 @@ public final class MirrorConfigReader {
         return configs.containsKey(key.key()) ? mode.orElse(null) : null;
     }
 
-    /** Null for no gap. */
+    /** Null if it is not set. */
     private Long offsetGap() {
         String value = text(MirrorKey.FAILOVER_GAP);
         long offsets = value.matches("\\d{1,15}") ? Long.parseLong(value) : -1;
@@ -173,7 +173,9 @@ public final class MirrorConfigReader {
             return offsets;
         } else if (value.equalsIgnoreCase("auto")) {
             return OffsetGap.AUTO;
-        } else if (!value.equalsIgnoreCase("none")) {
+        } else if (value.equalsIgnoreCase("none")) {
+            return OffsetGap.NONE;
+        } else if (configs.containsKey(MirrorKey.FAILOVER_GAP.key())) {
             problem(
                     MirrorKey.FAILOVER_GAP,
                     "must be none, auto or a number from 1 to " + OffsetGap.SIZE_MAX + ", not \"" + value + "\"");

@@ -158,9 +158,9 @@ public enum MirrorKey {
                     + "latest leaves them at their latest synced offsets; consistent keeps a cut, and goes back to it."),
     FAILOVER_GAP(
             "failover.offset.gap",
-            "none",
+            "",
             ConfigDef.Type.STRING,
-            "The offsets that a failover skips unless it has --offset-gap: none, auto or a number. It protects consumers that store their own offsets."),
+            "The offsets that a failover skips unless it has --offset-gap: none, auto or a number. If it is not set, it skips an estimate unless the source confirms that nothing is lost."),
     FAILOVER_CONSISTENT(
             "failover.consistent",
             "false",

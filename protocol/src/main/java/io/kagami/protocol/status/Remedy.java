@@ -245,6 +245,8 @@ public enum Remedy {
     ADD_REPLICAS("Add replicas with kafka-reassign-partitions.sh, and raise default.replication.factor for new topics"),
     RESUME("Run `kagami mirrors resume NAME --topics TOPICS`"),
     FORCE("Use --force to fail over anyway"),
+    WRITE_LOCAL_TOPIC(
+            "Applications write to the local topic, whose name has no prefix, and need no failover. To end the mirroring for good, add --force"),
     REPEAT("Repeat the command if it should still apply"),
     DRAIN_AGAIN(
             "Stop the producers that connect to the source or fix the cause, then drain again, if necessary with a longer --timeout"),

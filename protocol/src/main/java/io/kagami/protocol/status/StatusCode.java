@@ -1050,7 +1050,7 @@ public enum StatusCode {
     RESTORE_OF_DRAINED(DIFFERS, "the topic was drained, so its applications may have moved here for good"),
     RESTORE_LEAVES_OUT(
             DIFFERS,
-            "not restored, because they failed over more than a day ago and have taken writes: {topics}",
+            "not restored, because they have taken writes since a drain, or since a failover more than a day ago: {topics}",
             Remedy.NAME_TO_RESTORE),
     RECOPY_TRUNCATES(
             DIFFERS,
@@ -1083,6 +1083,10 @@ public enum StatusCode {
     STOP_OF_UNKNOWN(DIFFERS, "the state is unknown for partition {partitions}", Remedy.FORCE),
     STOP_OF_UNALIGNED(
             DIFFERS, "the log is not known to be aligned with the source in partition {partitions}", Remedy.FORCE),
+    STOP_OF_PEER_COPY(
+            LOSES,
+            "the source {evidence}, and would never get the writes to this copy of its topic",
+            Remedy.WRITE_LOCAL_TOPIC),
     STOP_OF_RECOPY(
             DIFFERS,
             "the topic is being recopied and is not known to have caught up; if its previous records were already truncated, `kagami ledger --mirror {mirror}` lists their salvage files",
@@ -1131,6 +1135,8 @@ public enum StatusCode {
     DRAIN_TAIL_UNCONFIRMED(DIFFERS, "the last batches are not confirmed: {reason}"),
     DRAIN_SYNC_FAILED(DIFFERS, "the final sync before the stop failed: {reason}"),
     DRAIN_SWITCH_FAILED(DIFFERS, "the switch was abandoned: {reason}"),
+    DRAIN_TIED(
+            DIFFERS, "it shares transactions or an application's state with topics that stay on the source: {names}"),
     DRAIN_UNCONFIRMED(DIFFERS, "waiting for the source to confirm end offsets, group offsets and configs"),
     STOPPED_FIRST(DIFFERS, "the topic was not drained because another command stopped it first; see its receipt"),
     SUPERSEDED(DIFFERS, "the topic was changed after this operation began", Remedy.REPEAT),

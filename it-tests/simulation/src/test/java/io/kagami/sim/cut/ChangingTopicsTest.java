@@ -325,7 +325,7 @@ class ChangingTopicsTest {
 
             var receipt = world.auditor.stores().receipt(world.topic(LEDGER)).orElseThrow();
             boolean compared = otherPartitions == 1 || delayMs > 10_000;
-            assertThat(world.committed("worker", LEDGER, 0)).isEqualTo(compared ? 1 : 0);
+            assertThat(world.committedBeforeGap("worker", LEDGER, 0)).isEqualTo(compared ? 1 : 0);
             if (compared) {
                 assertThat(receipt.maySkip()).contains(StatusCode.CUT_TOPICS_BEHIND.name());
             } else {
@@ -426,7 +426,7 @@ class ChangingTopicsTest {
             world.run(12_000);
             assertRecent();
             failOver();
-            assertThat(world.committed("reader", LEDGER, 0)).isEqualTo(2);
+            assertThat(world.committedBeforeGap("reader", LEDGER, 0)).isEqualTo(2);
         });
     }
 
@@ -443,7 +443,7 @@ class ChangingTopicsTest {
             failOver();
 
             assertThat(world.committed("hidden", LEDGER, 0)).isNegative();
-            assertThat(world.committed("visible", LEDGER, 0)).isOne();
+            assertThat(world.committedBeforeGap("visible", LEDGER, 0)).isOne();
         });
     }
 

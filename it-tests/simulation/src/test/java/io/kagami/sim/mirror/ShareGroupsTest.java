@@ -475,7 +475,7 @@ class ShareGroupsTest {
             world.crash(false);
             failOver(consistent ? new Permit[] {Permit.CONSISTENT} : new Permit[0]);
 
-            assertThat(world.committed("c", "tout", 0)).isEqualTo(1);
+            assertThat(world.committedBeforeGap("c", "tout", 0)).isEqualTo(1);
             assertThat(world.applications.position("c", "tin", 0)).isEqualTo(GroupPosition.consumer(7, -1, metadata));
         });
     }

@@ -205,7 +205,7 @@ class StoredFailoverTest {
             }
             assertThat(world.writable("debits", 0)).isFalse();
             cli(world, "failover m --topics all " + (toCut ? "--consistent" : "--covered-offsets"));
-            assertReceipt(world, "debits", toCut, 0);
+            assertReceipt(world, "debits", toCut, 1_000);
         });
     }
 
@@ -223,7 +223,7 @@ class StoredFailoverTest {
             world.run(2_000);
             world.source.stopAll();
             ok(world.operator.stop("all"));
-            assertReceipt(world, "debits", true, 0);
+            assertReceipt(world, "debits", true, 1_000);
         });
     }
 
@@ -239,7 +239,7 @@ class StoredFailoverTest {
             world.crash(false);
             world.run(20_000);
             ok(world.operator.stop("all"));
-            assertReceipt(world, "debits", true, 0);
+            assertReceipt(world, "debits", true, 1_000);
         });
     }
 

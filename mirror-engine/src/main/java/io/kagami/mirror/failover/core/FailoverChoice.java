@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * The failover that a mirror's configs store. A request overrides the mode and the offset gap independently.
  *
  * @param mode null if it is not set
- * @param offsetGap a number of offsets or {@link OffsetGap#AUTO}; null for no gap
+ * @param offsetGap a number of offsets, {@link OffsetGap#AUTO} or {@link OffsetGap#NONE}; null if it is not set
  */
 public record FailoverChoice(Mode mode, Long offsetGap) {
     /** A stored mode alone does not discard the copied records of a longer time. */
@@ -71,7 +71,10 @@ public record FailoverChoice(Mode mode, Long offsetGap) {
         if (mode != null && Mode.in(options).findAny().isEmpty()) {
             options.addAll(Set.of(mode.option, Permit.STORED_MODE));
         }
-        if (offsetGap == null || options.contains(Permit.OFFSET_GAP) || options.contains(Permit.NO_OFFSET_GAP)) {
+        if (offsetGap == null
+                || offsetGap == OffsetGap.NONE
+                || options.contains(Permit.OFFSET_GAP)
+                || options.contains(Permit.NO_OFFSET_GAP)) {
             return request.withPermits(options);
         }
         options.addAll(Set.of(Permit.OFFSET_GAP, Permit.STORED_GAP));
@@ -100,7 +103,9 @@ public record FailoverChoice(Mode mode, Long offsetGap) {
 
     /** Empty if nothing is stored. */
     public Optional<StoredFailover> status() {
-        String gap = offsetGap == null ? null : offsetGap == OffsetGap.AUTO ? "auto" : offsetGap.toString();
+        String gap = offsetGap == null
+                ? null
+                : offsetGap == OffsetGap.AUTO ? "auto" : offsetGap == OffsetGap.NONE ? "none" : offsetGap.toString();
         return mode == null && gap == null
                 ? Optional.empty()
                 : Optional.of(

@@ -1,6 +1,7 @@
 package io.kagami.mirror.failover.stop;
 
 import io.kagami.mirror.cut.coordinator.CutReview;
+import io.kagami.mirror.cut.core.CutPlan;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.protocol.status.Notice;
 import java.util.List;
@@ -34,6 +35,12 @@ public record Assessment(
     /** Null unless the topic goes to the consistent cut. */
     CutReview cutOf(LocalTopic topic) {
         return cut != null && cut.plans().containsKey(topic.name()) ? cut : null;
+    }
+
+    /** How many offsets the cut removes from a partition. */
+    long cutOffsets(LocalTopic topic, int partition) {
+        List<CutPlan> plans = cutOf(topic) == null ? List.of() : cut.plans().get(topic.name());
+        return partition < plans.size() ? plans.get(partition).offsets() : 0;
     }
 
     /** Refuses all admitted topics. */

@@ -73,7 +73,7 @@ public final class Assessor {
         this.syncs = syncs;
         this.lags = lags;
         this.cuts = cuts;
-        this.gaps = new OffsetGaps(mirror, leaders, lags);
+        this.gaps = new OffsetGaps(mirror, source, leaders, lags);
     }
 
     public ConsistentCuts cuts() {

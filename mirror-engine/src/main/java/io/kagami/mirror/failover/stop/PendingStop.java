@@ -121,6 +121,7 @@ final class PendingStop {
     /** Returns the topics that are still to be stopped, and settles the others. A topic that is paused, stopped or fails permanently thus leaves a drain. */
     List<LocalTopic> admit(StatusSnapshot statuses) {
         List<LocalTopic> topics = new ArrayList<>();
+        ActivePair pair = options.drains() || options.isForced() ? null : new ActivePair(mirror, source);
         for (LocalTopic topic : selection().topics()) {
             if (settled.contains(topic.name()) || alreadyStopped.contains(topic.name())) {
                 continue;
@@ -132,7 +133,7 @@ final class PendingStop {
             }
             Notice refusal = verdict.isRefused()
                     ? verdict.cause()
-                    : options.drains() ? drainRefusal(topic, statuses) : failoverRefusal();
+                    : options.drains() ? drainRefusal(topic, statuses) : failoverRefusal(topic, pair);
             if (refusal == null) {
                 admittedIndexes.put(topic.name(), topic.desiredIndex());
                 operation.expiry(topic.name()).ifPresentOrElse(this::add, () -> topics.add(topic));
@@ -208,8 +209,12 @@ final class PendingStop {
         TopicResults.naming(StatusCode.STOP_MISSED_TOPICS, late).forEach(operation::warn);
     }
 
-    private Notice failoverRefusal() {
-        return mirror.isBuffer() ? StatusCode.NOT_ON_BUFFER.of("serve clients after a failover") : null;
+    /** @param pair null for a forced failover */
+    private Notice failoverRefusal(LocalTopic topic, ActivePair pair) {
+        if (mirror.isBuffer()) {
+            return StatusCode.NOT_ON_BUFFER.of("serve clients after a failover");
+        }
+        return pair == null ? null : pair.refusal(topic).orElse(null);
     }
 
     /** Why a drain could never finish, or null. */
@@ -277,7 +282,7 @@ final class PendingStop {
 
     private Optional<Notice> registryNotice(LocalTopic topic) {
         boolean drained = topic.role().isStopped() ? topic.role().wasDrained() : options.drains();
-        return mirror.isBuffer() ? Optional.empty() : RegistryNotices.afterStop(mirror, topic, drained);
+        return drained && !mirror.isBuffer() ? RegistryNotices.afterDrain(mirror, topic) : Optional.empty();
     }
 
     /** An unreadable ledger is only a warning. */

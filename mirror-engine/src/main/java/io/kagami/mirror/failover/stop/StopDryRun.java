@@ -11,6 +11,7 @@ import io.kagami.mirror.failover.core.Drain;
 import io.kagami.mirror.failover.core.ReceiptText;
 import io.kagami.mirror.failover.stop.core.DrainRound;
 import io.kagami.mirror.failover.stop.core.ReceiptDraft;
+import io.kagami.mirror.failover.stop.core.Ties;
 import io.kagami.mirror.forward.coordinator.ForwardReport;
 import io.kagami.mirror.forward.coordinator.ForwardReports;
 import io.kagami.mirror.loop.Flow;
@@ -76,6 +77,7 @@ final class StopDryRun {
     private SourceView view = SourceView.SILENT;
     private Map<String, ForwardReport> forwards = Map.of();
     private List<String> missing = List.of();
+    private Ties ties = Ties.NONE;
 
     /** @param metadata empty if the source has not responded */
     private record SourceView(Map<SourceKey, EndOffsets.End> ends, Optional<ClusterMetadata> metadata) {
@@ -105,7 +107,12 @@ final class StopDryRun {
                 .thenCompose(done -> stop.read(missingTopics))
                 .thenAccept(names -> missing = names)
                 .thenCompose(done -> forwardReports.of(stop.selection().topics()))
-                .thenAccept(reports -> forwards = reports);
+                .thenAccept(reports -> forwards = reports)
+                .thenCompose(done -> stop.options().drains()
+                        ? new DrainTies(mirror, leaders, syncs)
+                                .among(stop.selection().topics(), List.of())
+                        : completedFuture(Ties.NONE))
+                .thenAccept(found -> ties = found);
     }
 
     /** Only a write during the dry run shows that a producer has not stopped. */
@@ -186,7 +193,13 @@ final class StopDryRun {
                 .ifPresentOrElse(this::reportUnmirrored, () -> stop.warnOfUnmirrored(missing));
         return assessor.forecast(topics, statuses, stop.options()).thenCompose(forecast -> syncs.groupsAtStop()
                 .find(forecast.assessment().names(), stop.options().kind())
-                .thenAccept(findings -> finish(forecast, known, findings)));
+                .thenAcceptBoth(
+                        assessor.gaps()
+                                .addDefault(forecast.assessment(), stop.options(), CompletableFuture::completedFuture),
+                        (findings, gapped) -> finish(
+                                new Assessor.Forecast(gapped, forecast.stalls(), forecast.offsets()),
+                                known,
+                                findings)));
     }
 
     private void finish(Assessor.Forecast forecast, StatusSnapshot statuses, GroupsAtStop.Findings findings) {
@@ -195,12 +208,24 @@ final class StopDryRun {
         ForwardReport.unconfirmed(forwards, assessment.names()).forEach(stop.operation()::warn);
         cutWarning(assessment).ifPresent(stop.operation()::warn);
         DrainRounds rounds = new DrainRounds(mirror, statuses, forwards);
+        Map<String, List<Notice>> delays = new HashMap<>();
+        if (stop.options().drains()) {
+            assessment
+                    .admitted()
+                    .forEach(topic -> delays.put(
+                            topic.name(), delays(round(rounds, topic), forwards.get(topic.name()), findings)));
+            ties.heldBack(assessment.names().stream()
+                            .filter(name ->
+                                    delays.get(name).stream().noneMatch(delay -> delay.is(StatusCode.DRAIN_BLOCKED)))
+                            .toList())
+                    .forEach((name, tie) -> delays.put(name, List.of(StatusCode.DRAIN_BLOCKED.of(tie.cause()))));
+        }
         for (LocalTopic topic : assessment.admitted()) {
             ForwardReport forwarded = forwards.get(topic.name());
             List<Notice> first = new ArrayList<>();
             Optional.ofNullable(forecast.stalls().get(topic.name())).ifPresent(first::add);
             if (stop.options().drains()) {
-                first.addAll(delays(round(rounds, topic), forwarded, findings));
+                first.addAll(delays.get(topic.name()));
             } else if (assessment.cutOf(topic) != null) {
                 first.add(assessment
                         .cut()

@@ -134,6 +134,7 @@ record StopResults(MirrorContext mirror, Receipts receipts, PendingStop stop) {
                     && receipt.partitions().stream().anyMatch(row -> row.offsetGap() == null)) {
                 return TopicResults.invalidState(name, StatusCode.OFFSET_GAP_MISSED.of());
             }
+            RegistryNotices.in(receipt).ifPresent(operation::warn);
             String line = ReceiptText.line(receipt);
             if (operation.precedes(topic.get())) {
                 return new TopicResult(name, (short) 0, line, List.of(), FailoverLosses.of(receipt));

@@ -4,6 +4,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.copy.start.Discovery;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.cut.coordinator.CutReview;
 import io.kagami.mirror.failover.stop.core.StopRules;
 import io.kagami.mirror.failover.stop.core.StopState;
@@ -174,7 +175,9 @@ final class StopRun implements Steps<StopState> {
             }
             CompletableFuture<Void> recorded = options.drains()
                     ? drain(statuses)
-                    : shared.assessor().assess(stop.admit(statuses), statuses, options, this::failOver);
+                    : shared.assessor().assess(stop.admit(statuses), statuses, options, found -> shared.assessor()
+                            .gaps()
+                            .addDefault(found, options, this::failOver));
             return recorded.thenApply(done -> StopState.recorded(nowMs()));
         });
     }
@@ -222,15 +225,20 @@ final class StopRun implements Steps<StopState> {
                                         assessor.cuts().offsetLimit(assessment.admitted()),
                                         assessor::syncAgeMs));
         return chosen.thenCompose(done -> assessor.gaps().store(assessment.gaps()))
-                .thenCompose(stored -> record(assessment.names()))
+                .thenCompose(
+                        stored -> record(assessment.names(), assessment.gaps().addTo(options.recorded())))
                 .thenRun(() -> Optional.ofNullable(assessment.cut())
                         .filter(cut -> stopped.containsAll(assessment.names()))
                         .flatMap(CutReview::loss)
                         .ifPresent(operation::warn));
     }
 
-    /** Completes when the metadata has the stop. */
     private CompletableFuture<Void> record(List<String> admitted) {
+        return record(admitted, stop.options().recorded());
+    }
+
+    /** Completes when the metadata has the stop. */
+    private CompletableFuture<Void> record(List<String> admitted, Set<Permit> permits) {
         if (operation.hasEnded()) {
             return CompletableFuture.completedFuture(null);
         }
@@ -244,12 +252,7 @@ final class StopRun implements Steps<StopState> {
                 .onStop(List.copyOf(stopped), stop.options().kind());
         CompletionStage<Void> recorded = topics.isEmpty()
                 ? CompletableFuture.completedFuture(null)
-                : mirror.cluster()
-                        .setDesired(
-                                mirror.name(),
-                                topics,
-                                Desired.STOPPED,
-                                stop.options().recorded());
+                : mirror.cluster().setDesired(mirror.name(), topics, Desired.STOPPED, permits);
         return flow.on(recorded).thenRun(() -> {
             withoutReceipt.addAll(stopped);
             leaders.broadcast(LeaderCalls::applyDesiredStates);
