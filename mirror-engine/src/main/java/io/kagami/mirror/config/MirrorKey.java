@@ -166,9 +166,9 @@ public enum MirrorKey {
                     + "If it is not set, a mirror with transactions keeps a cut, and the failover is consistent where possible, and otherwise covered."),
     FAILOVER_GAP(
             "failover.offset.gap",
-            "none",
+            "",
             ConfigDef.Type.STRING,
-            "The offsets that a failover skips unless it has --offset-gap: none, auto or a number. It protects consumers that store their own offsets."),
+            "The offsets that a failover skips unless it has --offset-gap: none, auto or a number. If it is not set, it skips an estimate unless the source confirms that nothing is lost."),
     FAILOVER_CONSISTENT(
             "failover.consistent",
             "",

@@ -53,7 +53,7 @@ final class StoredFailover {
         this.applications = world.mirror.applications;
         this.random = world.random;
         this.mode = Mix.pick(random, List.of("consistent", UNSET, UNSET, UNSET, "covered", "latest"));
-        this.gap = Mix.pick(random, List.of("none", "none", "auto", "1000"));
+        this.gap = Mix.pick(random, List.of("none", UNSET, UNSET, "1000"));
         if (world.isUpgraded()) {
             world.mirror.configs.putAll(choice());
             stored = true;
