@@ -166,6 +166,8 @@ public class Bank {
                 "default.value.serde", Serdes.StringSerde.class,
                 "session.timeout.ms", 3_000,
                 "heartbeat.interval.ms", 500));
+        // The test knows what its brokers allow.
+        config.putAll(client);
         KafkaStreams streams = new KafkaStreams(builder.build(), config);
         streams.setUncaughtExceptionHandler(failure -> {
             failure.printStackTrace();

@@ -188,7 +188,10 @@ public final class KagamiProcess implements AutoCloseable {
             if (asShipped) {
                 // Otherwise a full collection leaves dead space, which a histogram counts as int arrays.
                 String compactAll = "-XX:MarkSweepDeadRatio=0";
-                builder.environment().put("KAGAMI_JVM_OPTS", "-Dio.netty.leakDetection.level=simple " + compactAll);
+                builder.environment()
+                        .put(
+                                "KAGAMI_JVM_OPTS",
+                                "-Dio.netty.leakDetection.level=simple " + compactAll + " " + jvmOptions);
             } else {
                 builder.environment().put("KAGAMI_HEAP_OPTS", "-Xms" + heap + " -Xmx" + heap);
                 builder.environment()
@@ -430,5 +433,10 @@ public final class KagamiProcess implements AutoCloseable {
     /** Takes effect at the next start. */
     public void configure(String key, String value) {
         config.put(key, value);
+    }
+
+    /** Later starts have the key's default. */
+    public void unset(String key) {
+        config.remove(key);
     }
 }
