@@ -19,7 +19,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.acl.AclOperation;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -98,17 +97,6 @@ class PlanIT {
 
     private void assertAdviceOnTheCut(SecuredKafka source) throws Exception {
         source.topicFor("mirror", "paid");
-        try (var producer = Fill.producer(source.plaintext(), Map.of("transactional.id", "bank"))) {
-            producer.initTransactions();
-            producer.beginTransaction();
-            Fill.get(producer.send(new ProducerRecord<>("paid", Fill.bytes("1"))));
-            producer.commitTransaction();
-        }
-        assertThat(kagami.mirrors("--plan", "--mirror", "prod", "--topics", "healthy,paid")
-                        .ok()
-                        .out())
-                .contains(StatusCode.CUT_RECOMMENDED.of("paid").text());
-
         Path config = source.scramClient("SASL_SSL", "mirror")
                 .with("failover.consistent", "true")
                 .write(source.dir());

@@ -144,8 +144,7 @@ class PrefixesIT {
                 SOON, () -> assertThat(mirrors("plan us --json --mirror-config " + file(toUs.bootstrap(), "us."))
                                 .ok()
                                 .out())
-                        .contains(StatusCode.PREFIX_EFFECT.name(), StatusCode.PREFIX_OPEN.name())
-                        .doesNotContain(StatusCode.CUT_RECOMMENDED.name()));
+                        .contains(StatusCode.PREFIX_EFFECT.name(), StatusCode.PREFIX_OPEN.name()));
         mirrors("create us --mirror-config " + file(toUs.bootstrap(), "us.")).ok();
         awaitCopy(us, "us.");
 

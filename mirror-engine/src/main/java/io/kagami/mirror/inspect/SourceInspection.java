@@ -58,7 +58,6 @@ public final class SourceInspection {
     private final Map<AclOperation, List<String>> denied = new EnumMap<>(AclOperation.class);
     private final SortedSet<String> groups = new TreeSet<>();
     private final Map<String, SourceGroups.Unsupported> unsupported = new TreeMap<>();
-    private final SortedSet<String> standalone = new TreeSet<>();
     private final Set<String> deadLettering = new TreeSet<>();
     private final List<PatternMatch> matches = new ArrayList<>();
     private final List<Notice> warnings = new ArrayList<>();
@@ -75,7 +74,6 @@ public final class SourceInspection {
      * @param denied the needed topics on which the mirror's principal lacks an operation
      * @param aclsKnown false if the source did not report the principal's operations
      * @param cutProblems the internal topics that a consistent cut needs and cannot read
-     * @param standaloneGroups those that have offsets, but never had a member
      */
     public record Result(
             SourceCheck check,
@@ -85,7 +83,6 @@ public final class SourceInspection {
             boolean aclsKnown,
             List<Notice> unsupportedGroups,
             List<Notice> cutProblems,
-            List<String> standaloneGroups,
             List<String> groups) {}
 
     /** @param needed the topics whose ACLs are checked */
@@ -191,9 +188,6 @@ public final class SourceInspection {
     private void onGroups(GroupCalls.Listing listing) {
         listing.groups().forEach(group -> {
             groups.add(group.groupId());
-            if (group.protocolType().isEmpty()) {
-                standalone.add(group.groupId());
-            }
             SourceGroups.Unsupported.of(group).ifPresent(type -> unsupported.put(group.groupId(), type));
         });
         unlistedBrokers -= listing.error() == Errors.NONE ? 1 : 0;
@@ -262,7 +256,6 @@ public final class SourceInspection {
                                 UnsupportedGroups.deadLetterQueues(deadLettering).stream())
                         .toList(),
                 withoutCut,
-                List.copyOf(standalone),
                 List.copyOf(groups));
     }
 

@@ -10,11 +10,9 @@ import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.copy.start.ExistingTopicCheck;
 import io.kagami.mirror.copy.start.TopicStarter;
 import io.kagami.mirror.copy.start.VendorTopics;
-import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.failover.core.FailoverChoice;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.RejoinGate;
 import io.kagami.mirror.operation.TopicSelection;
@@ -25,9 +23,7 @@ import io.kagami.mirror.source.RemoteSizes;
 import io.kagami.mirror.source.SourceAbilities;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;
-import io.kagami.mirror.source.SourceOffsets;
 import io.kagami.mirror.source.SourceSizes;
-import io.kagami.mirror.source.TransactionalTopics;
 import io.kagami.mirror.status.Findings;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.mirror.sync.acls.AclGate;
@@ -44,7 +40,6 @@ import io.kagami.protocol.MirrorMessages.PlannedTopic;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.SourceAbility;
 import io.kagami.protocol.MirrorMessages.TopicResult;
-import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
@@ -63,8 +58,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -277,14 +270,11 @@ public final class StartPlan {
                 .ifPresent(notice -> add(Severity.WARNING, FindingKind.FILTER, null, notice));
         compareConfigs(started);
         checkReplicas(started);
-        if (mirror.config().kept().retentionMs() < 0 && !started.isEmpty()) {
-            add(Severity.WARNING, FindingKind.MIRROR_CONFIG, null, StatusCode.EXPIRY_RECOMMENDED.of());
-        }
         List<Integer> reachable = metadata.nodes().keySet().stream()
                 .filter(id -> !inspected.unreachable().containsKey(id))
                 .toList();
-        return recommendFailover(inspected.standaloneGroups(), started)
-                .thenCompose(done -> new SourceAbilities(source).read())
+        return new SourceAbilities(source)
+                .read()
                 .thenAccept(found -> abilities = found)
                 .thenCompose(done -> new AclPreview(mirror, source, started).run())
                 .thenAccept(findings::addAll)
@@ -292,65 +282,12 @@ public final class StartPlan {
                 .thenAccept(findings::addAll)
                 .thenCompose(done -> QuotaSync.preview(mirror, source))
                 .thenAccept(findings::addAll)
-                .thenCompose(done -> recommendCut(started, reachable))
                 .thenCompose(done -> SourceSizes.read(
                         source,
                         reachable,
                         withAction(CREATE).stream().map(metadata.topics()::get).toList()))
                 .thenCompose(local -> RemoteSizes.add(source, configs, local))
                 .thenCompose(sizes -> estimateLocalSizes(sizes).thenApply(localBytes -> response(sizes, localBytes)));
-    }
-
-    private CompletableFuture<Void> recommendFailover(List<String> standaloneGroups, List<String> started) {
-        FailoverChoice stored = mirror.config().failover();
-        if (stored.mode() == null && mirror.config().keepsCut()) {
-            add(Severity.WARNING, FindingKind.MIRROR_CONFIG, null, StatusCode.CUT_NOT_CHOSEN.of());
-        }
-        if (stored.offsetGap() != null || standaloneGroups.isEmpty() || started.isEmpty()) {
-            return completedFuture(null);
-        }
-        Set<PartitionName> partitions = started.stream()
-                .flatMap(topic -> metadata.topics().get(topic).partitions().stream()
-                        .map(each -> new PartitionName(topic, each.partition())))
-                .collect(Collectors.toSet());
-        // A group that is not synced or cannot be read counts too, because it may consume these topics.
-        Set<String> readers = new TreeSet<>(standaloneGroups);
-        return SourceOffsets.readNamed(mirror, source, readers, partitions, (group, committed, pending) -> {
-                    if (committed.isEmpty() && pending.isEmpty()) {
-                        readers.remove(group);
-                    }
-                })
-                .handle((denied, incomplete) -> {
-                    if (!readers.isEmpty()) {
-                        add(
-                                Severity.WARNING,
-                                FindingKind.MIRROR_CONFIG,
-                                null,
-                                StatusCode.OFFSET_GAP_RECOMMENDED.of(Texts.some(
-                                        readers.stream().map(Printable::of).toList())));
-                    }
-                    return null;
-                });
-    }
-
-    private CompletableFuture<Void> recommendCut(List<String> started, List<Integer> reachable) {
-        if (mirror.config().keepsCut() || !mirror.config().prefix().isEmpty()) {
-            return completedFuture(null);
-        }
-        List<TopicPartition> partitions = started.stream()
-                .flatMap(topic -> metadata.topics().get(topic).partitions().stream()
-                        .filter(partition -> reachable.contains(partition.leader()))
-                        .map(partition -> new TopicPartition(topic, partition.partition())))
-                .toList();
-        return TransactionalTopics.read(source, partitions).thenAccept(found -> {
-            if (!found.names().isEmpty()) {
-                add(Severity.WARNING, FindingKind.CUT, null, StatusCode.CUT_RECOMMENDED.of(Texts.some(found.names())));
-            } else {
-                found.problem()
-                        .ifPresent(problem -> add(
-                                Severity.UNKNOWN, FindingKind.CUT, null, StatusCode.CUT_PRODUCERS_UNKNOWN.of(problem)));
-            }
-        });
     }
 
     /** Topics with the same difference share a finding. */

@@ -22,7 +22,6 @@ import io.kagami.sim.source.Transactions;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
@@ -85,19 +84,13 @@ class CutReportsTest {
     }
 
     @Test
-    void aPlanRecommendsTheCutForTransactionalTopicsOnly() {
+    void aMirrorThatIsToKeepNoCutReportsNothingAboutIt() {
         simulate(1, world -> {
             mirror(world, false);
-            assertThat(only(planned(world), Severity.WARNING, "CUT_RECOMMENDED").values())
-                    .containsEntry("names", "paid");
+            assertThat(planned(world)).isEmpty();
             assertThat(checked(world)).isEmpty();
             assertThat(gauge(world, "age.seconds")).isNaN();
             assertThat(gauge(world, "missing")).isZero();
-
-            world.source.versionsMax.put(ApiKeys.DESCRIBE_PRODUCERS, -1);
-            world.source.disconnectAll();
-            world.run(5_000);
-            assertThat(planned(world)).isEmpty();
         });
     }
 

@@ -7,16 +7,11 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
-import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
-import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
-import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.ledger.Receipt;
-import io.kagami.protocol.status.FindingKind;
-import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.StoredFailover;
 import io.kagami.sim.source.Target;
@@ -257,41 +252,6 @@ class StoredFailoverTest {
             ok(world.operator.alter(MODE, "covered"));
             assertThat(errors(world)).isEmpty();
             ok(world.operator.stop("all"));
-        });
-    }
-
-    private static List<String> planned(MirrorWorld world) {
-        var start = new MirrorTopicsRequest(MIRROR, List.of("all"), List.of(), List.of());
-        return world
-                .operator
-                .send(
-                        PrivateApi.PLAN_CLUSTER_MIRROR,
-                        new PlanClusterMirrorRequest(start, Map.of()),
-                        PlanClusterMirrorResponse.class)
-                .findings()
-                .stream()
-                .filter(finding -> finding.is(FindingKind.CUT) || finding.is(FindingKind.MIRROR_CONFIG))
-                .map(MirrorFinding::notice)
-                .map(Notice::code)
-                .toList();
-    }
-
-    @Test
-    void aPlanRecommendsWhatIsNotStoredYet() {
-        simulate(1, world -> {
-            mirror(world, Map.of());
-            assertThat(planned(world)).contains("EXPIRY_RECOMMENDED");
-            ok(world.operator.alter("kept.retention.ms", "604800000"));
-            world.source.groups.commit("job", "debits", 0, 1, -1);
-            world.source.groups.commit("unrelated", "other", 0, 1, -1);
-            world.source.groups.standalone.add("unrelated");
-            assertThat(planned(world)).containsExactly("CUT_RECOMMENDED");
-            world.source.groups.standalone.add("job");
-            ok(world.operator.alter("failover.consistent", "true"));
-            assertThat(planned(world)).containsExactly("CUT_NOT_CHOSEN", "OFFSET_GAP_RECOMMENDED");
-            ok(world.operator.alter(MODE, "consistent"));
-            ok(world.operator.alter(GAP, "auto"));
-            assertThat(planned(world)).isEmpty();
         });
     }
 }
