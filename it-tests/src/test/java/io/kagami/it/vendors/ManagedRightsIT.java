@@ -223,7 +223,7 @@ class ManagedRightsIT {
             assertThat(kagami.mirrors("plan connect --mirror-config " + file).findings("WARNING"))
                     .contains(warning);
             kagami.mirrors("create connect --mirror-config " + file).exitsWith(0);
-            assertThat(kagami.mirrors("check connect").findings("WARNING")).contains(warning);
+            assertThat(kagami.mirrors("check connect").findings("ERROR")).contains(warning);
             kagami.alter("connect", "topics.exclude=__amazon_msk_canary.*").exitsWith(0);
             awaitErrors("connect");
             assertThat(kagami.mirrors("check connect").findings("WARNING")).doesNotContain(warning);

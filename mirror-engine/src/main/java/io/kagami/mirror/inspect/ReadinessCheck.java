@@ -72,6 +72,10 @@ public final class ReadinessCheck {
     private static final List<StatusCode> FREEZE_SYMPTOMS =
             List.of(StatusCode.LAG_UNKNOWN, StatusCode.CUT_OLD, StatusCode.SYNC_PENDING, StatusCode.OFFSETS_NOT_SYNCED);
 
+    /** The differences with which a share group would skip records, get aborted ones or drop failed ones. */
+    private static final List<StatusCode> WRONG_RESULTS =
+            List.of(StatusCode.SHARE_GROUPS, StatusCode.GROUP_CONFIGS_DENIED, StatusCode.DEAD_LETTER_QUEUES);
+
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final PartitionLeaders leaders;
@@ -230,12 +234,25 @@ public final class ReadinessCheck {
         discovery
                 .unmirrored(selected, sourceTopics)
                 .forEach((topic, reason) -> findings.add(FindingKind.NOT_MIRRORED.of(Severity.ERROR, topic, reason)));
-        VendorTopics.excludedOffsets(mirror.config(), sourceTopics)
-                .ifPresent(notice -> add(Severity.WARNING, FindingKind.FILTER, notice));
+        checkConnectOffsets();
         return readDefects()
                 .thenCompose(read -> syncs.compareGroups())
                 .thenCompose(done -> leaders.statusesOfAllBrokers(names()))
                 .thenCompose(this::assess);
+    }
+
+    /** It is an error if only the default exclusion keeps the offsets from being mirrored. */
+    private void checkConnectOffsets() {
+        TopicSelector included = mirror.config().discovery();
+        boolean wanted = included != null
+                && VendorTopics.excludedOffsets(
+                                mirror.config(),
+                                sourceTopics.stream()
+                                        .filter(topic -> included.includes(topic) && selected.matches(topic))
+                                        .toList())
+                        .isPresent();
+        VendorTopics.excludedOffsets(mirror.config(), sourceTopics)
+                .ifPresent(notice -> add(wanted ? Severity.ERROR : Severity.WARNING, FindingKind.FILTER, notice));
     }
 
     private CompletableFuture<CheckClusterMirrorResponse> assess(StatusSnapshot statuses) {
@@ -464,7 +481,8 @@ public final class ReadinessCheck {
             if (notice.is(StatusCode.ACLS_WITHOUT_EFFECT)) {
                 add(Severity.ERROR, FindingKind.ACLS, notice);
             } else {
-                add(Severity.WARNING, FindingKind.SYNC, notice.with("sync", sync.name()));
+                Severity severity = WRONG_RESULTS.stream().anyMatch(notice::is) ? Severity.ERROR : Severity.WARNING;
+                add(severity, FindingKind.SYNC, notice.with("sync", sync.name()));
             }
         }
         // A source without ACLs can still restrict the clients that log in.

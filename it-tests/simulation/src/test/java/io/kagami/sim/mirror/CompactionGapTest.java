@@ -4,6 +4,7 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.LedgerEntry.Kind;
@@ -94,6 +95,35 @@ class CompactionGapTest extends PartitionScenarios {
             produce(5);
             assertLedger(1, 0, kept);
         });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aGapFailsTheCheckUntilARecopyOrAnAcknowledgement(boolean recopy) {
+        simulate(() -> {
+            begin();
+            pause(LONGER_MS);
+            assertGaps(1);
+            assertThat(checkErrors()).containsExactly(StatusCode.COPY_DEFECT.name());
+
+            if (recopy) {
+                ok(world.operator.recover("t0", Permit.RECOPY));
+                assertLedger(1, 1, false);
+            } else {
+                assertThat(world.operator
+                                .cli("ledger", "--mirror", "m", "--acknowledge")
+                                .exitCode())
+                        .isZero();
+            }
+            assertThat(checkErrors()).isEmpty();
+        });
+    }
+
+    private List<String> checkErrors() {
+        return world.operator.check("t0").findings().stream()
+                .filter(finding -> finding.severity() == Severity.ERROR)
+                .map(finding -> finding.notice().code())
+                .toList();
     }
 
     @Test

@@ -5,6 +5,7 @@ import static io.kagami.sim.mirror.Notices.notice;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.sync.offsets.core.ShareState.Delivery;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.status.Notice;
@@ -174,6 +175,31 @@ class GroupConfigsTest {
             ok(world.operator.drain("t0", 30_000));
             assertThat(sessionMs(world, "g0")).isEqualTo(59_000);
         });
+    }
+
+    @Test
+    void aShareGroupWithAnUnknownIsolationLevelFailsTheCheck() {
+        simulate(world -> {
+            world.source.shares.enable();
+            world.source.shares.state("workers", "t0", 0).acknowledge(Map.of(0L, Delivery.ACKNOWLEDGED), 0);
+            world.source.groups.configsError = Errors.GROUP_AUTHORIZATION_FAILED;
+            start(world, Map.of(), "readers");
+            assertThat(checkErrors(world)).singleElement().satisfies(error -> {
+                assertThat(error.is(StatusCode.GROUP_CONFIGS_DENIED)).isTrue();
+                assertThat(error.values()).containsEntry("groups", "workers");
+            });
+
+            set(world, "workers", "share.isolation.level", "read_committed");
+            world.run(1_000);
+            assertThat(checkErrors(world)).isEmpty();
+        });
+    }
+
+    private static List<Notice> checkErrors(MirrorWorld world) {
+        return world.operator.check("t0").findings().stream()
+                .filter(finding -> finding.severity() == Severity.ERROR)
+                .map(MirrorFinding::notice)
+                .toList();
     }
 
     @Test

@@ -58,9 +58,9 @@ public final class Defects {
                 .thenApply(Defects::new);
     }
 
-    /** What fails the topic's check. */
+    /** What fails the topic's check. A quarantine does not, because the operator has asked for it. */
     public List<Notice> findings(String topic, StatusSnapshot statuses) {
-        return notices(topic, statuses, LedgerEntry::isFinding);
+        return notices(topic, statuses, entry -> entry.isFinding() || entry.kind() == LedgerEntry.Kind.COMPACTION_GAP);
     }
 
     /** What a failover of the topic names. */

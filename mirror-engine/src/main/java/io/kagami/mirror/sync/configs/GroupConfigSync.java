@@ -10,6 +10,7 @@ import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroupConfigs;
+import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceGroupConfigs;
@@ -17,6 +18,7 @@ import io.kagami.mirror.sync.core.GroupFact;
 import io.kagami.mirror.sync.offsets.SyncedGroups;
 import io.kagami.mirror.sync.offsets.UnsupportedGroups;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -33,12 +35,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Syncs the configs of the groups whose offsets are synced. A group runs without them, so a failure is reported but fails no check or drain. Used on the
+ * Syncs the configs of the groups whose offsets are synced. A group runs without them, so a failure is reported but fails no drain. Used on the
  * mirror's loop only.
  */
 public final class GroupConfigSync {
     private static final Logger LOG = LoggerFactory.getLogger(GroupConfigSync.class);
     private static final int WRITES_IN_FLIGHT = 50;
+    private static final String SHARE_ISOLATION = "share.isolation.level";
 
     /** Denied groups are retried, and gone ones looked for, once in so many intervals. The source logs each denial. */
     private static final int INTERVALS_PER_SWEEP = 10;
@@ -53,6 +56,7 @@ public final class GroupConfigSync {
     private final Set<String> requested = new HashSet<>();
 
     private final Set<String> denied = new TreeSet<>();
+    private final Set<String> deniedShares = new TreeSet<>();
     private final Map<String, String> failures = new TreeMap<>();
     private final Map<String, String> sourceDefaults = new TreeMap<>();
     private long nextIntervalMs = Long.MIN_VALUE;
@@ -143,7 +147,23 @@ public final class GroupConfigSync {
                             .filter(group -> !local().get(group).synced().equals(wanted.get(group)))
                             .toList();
                     return flow.each(changed, WRITES_IN_FLIGHT, group -> store(group, wanted.get(group)))
-                            .thenCompose(stored -> markDeadLetters(wanted.keySet(), found.deadLettering()));
+                            .thenCompose(stored -> markDeadLetters(wanted.keySet(), found.deadLettering()))
+                            .thenCompose(marked -> findShares(found.denied()));
+                });
+    }
+
+    private CompletableFuture<Void> findShares(Set<String> justDenied) {
+        deniedShares.retainAll(denied);
+        if (justDenied.isEmpty()) {
+            return completedFuture(null);
+        }
+        return flow.on(mirror.groups().standings(Set.copyOf(mirror.topicNames())))
+                .thenAccept(standings -> {
+                    deniedShares.removeAll(justDenied);
+                    justDenied.stream()
+                            .filter(group ->
+                                    standings.getOrDefault(group, Standing.NONE).isShare())
+                            .forEach(deniedShares::add);
                 });
     }
 
@@ -215,14 +235,24 @@ public final class GroupConfigSync {
         return notice(StatusCode.GROUP_CONFIGS_DIFFER, differences);
     }
 
-    /** The groups of these topics whose last sync failed, other than by a denial. */
+    /** The groups of these topics whose last sync failed. A denial counts only if it can make a share group deliver aborted records. */
     public List<Notice> failures(Collection<String> topics) {
-        Set<String> groups = failures.isEmpty() ? Set.of() : groupsOf(topics, failures::containsKey);
-        return groups.isEmpty()
-                ? List.of()
-                : List.of(StatusCode.GROUP_CONFIGS_NOT_SYNCED.of(
-                        Texts.named(groups, Printable::of),
-                        failures.get(groups.iterator().next())));
+        List<Notice> notices = new ArrayList<>();
+        Set<String> failed = failures.isEmpty() ? Set.of() : groupsOf(topics, failures::containsKey);
+        if (!failed.isEmpty()) {
+            notices.add(StatusCode.GROUP_CONFIGS_NOT_SYNCED.of(
+                    Texts.named(failed, Printable::of),
+                    failures.get(failed.iterator().next())));
+        }
+        Set<String> shares = deniedShares.isEmpty() ? Set.of() : groupsOf(topics, this::lacksIsolation);
+        if (!shares.isEmpty()) {
+            notices.add(Consequence.TEARS.mark(StatusCode.GROUP_CONFIGS_DENIED.of(Texts.named(shares, Printable::of))));
+        }
+        return notices;
+    }
+
+    private boolean lacksIsolation(String group) {
+        return deniedShares.contains(group) && !local().get(group).overrides().containsKey(SHARE_ISOLATION);
     }
 
     public List<Notice> deadLetterQueues(Collection<String> topics) {
