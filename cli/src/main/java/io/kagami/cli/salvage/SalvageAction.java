@@ -62,6 +62,11 @@ public final class SalvageAction extends MirrorAction {
             description = "With --append, whether to 'skip' or 'append' committed transactions.")
     private SalvageProduceCommand.Transactions transactions;
 
+    @Option(
+            names = "--force",
+            description = "With --append, also append to compacted topics, where the records replace newer values.")
+    private boolean force;
+
     @Option(names = "--dry-run", description = "With --append, count the records and change nothing.")
     private boolean dryRun;
 
@@ -82,6 +87,7 @@ public final class SalvageAction extends MirrorAction {
     protected int run() {
         selection.requireTopics();
         require(append || (transactions == null && !dryRun), "--transactions and --dry-run need --append");
+        require(append || !force, "--force needs --append");
         return append ? append() : writeFiles();
     }
 
@@ -89,6 +95,9 @@ public final class SalvageAction extends MirrorAction {
         List<String> options = new ArrayList<>(List.of("append"));
         if (transactions != null) {
             options.add(transactions + "-transactions");
+        }
+        if (force) {
+            options.add("force");
         }
         try (Wire wire = connect(REQUEST_TIME)) {
             if (dryRun || confirmation.isNeeded(this)) {

@@ -163,6 +163,7 @@ public final class MirrorHandler {
                 Permit.APPEND,
                 Permit.SKIP_TRANSACTIONS,
                 Permit.APPEND_TRANSACTIONS,
+                Permit.FORCE,
                 Permit.DRY_RUN);
         require(
                 permits.isEmpty() || permits.contains(Permit.APPEND),

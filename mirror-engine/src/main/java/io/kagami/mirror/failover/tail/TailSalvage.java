@@ -212,6 +212,7 @@ public final class TailSalvage {
 
     private CompletableFuture<Progress> append(Reading reading, Progress sum, long to, Set<Permit> options) {
         boolean dryRun = options.contains(Permit.DRY_RUN);
+        boolean onlyCounts = keepsValues(reading.topic(), options);
         Transactions transactions = transactions(reading.topic(), options);
         // After an export, the source has this cluster's own records above the common offset.
         Tail tail = sum.tail();
@@ -223,17 +224,24 @@ public final class TailSalvage {
                                 reading.key().partition(),
                                 range(reading, from, to),
                                 transactions,
-                                dryRun))
-                .thenCompose(step -> advance(
-                        reading,
-                        sum,
-                        new TailStep(step.nextOffset(), step.records(), step.lastHash()),
-                        step.transactional(),
-                        to,
-                        !dryRun))
+                                dryRun || onlyCounts))
+                .thenCompose(step -> onlyCounts && step.records() > 0
+                        ? completedFuture(sum.end(StatusCode.TAIL_REPLACES_VALUES.of()))
+                        : advance(
+                                reading,
+                                sum,
+                                new TailStep(step.nextOffset(), step.records(), step.lastHash()),
+                                step.transactional(),
+                                to,
+                                !dryRun))
                 .thenApply(next -> transactions == Transactions.STOP && next.transactional() > 0
                         ? next.end(StatusCode.TAIL_HAS_TRANSACTIONS.of())
                         : next);
+    }
+
+    /** Such a topic may still pass a tail that has nothing to append, such as the skipped transactions of a changelog. */
+    private boolean keepsValues(LocalTopic topic, Set<Permit> options) {
+        return mirror.compacted(topic.name()) && !options.contains(Permit.FORCE);
     }
 
     /** Applications that resume from their group offsets compute their transactions again. No log says which input a transaction had. */
@@ -321,7 +329,7 @@ public final class TailSalvage {
         if (topic.role().lastStop().isConsistent()) {
             causes.add(StatusCode.TAIL_RECOMPUTED.of());
         }
-        if (mirror.compacted(topic.name())) {
+        if (mirror.compacted(topic.name()) && !(appends && keepsValues(topic, options))) {
             causes.add(StatusCode.TAIL_COMPACTED.of());
         }
         return TopicResult.of(
