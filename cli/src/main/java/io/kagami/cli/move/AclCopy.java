@@ -35,10 +35,25 @@ import org.apache.kafka.common.protocol.Errors;
 record AclCopy(Side source, Side target) {
     private static final int ACLS_AT_ONCE = 1_000;
 
+    /** What a move does about the source's ACLs. */
+    enum Mode {
+        COPY,
+        /** It refuses topics that would be more open on the target. */
+        GUARD,
+        /** It only reports the differences. */
+        COMPARE
+    }
+
     /** The source's ACLs for these topics that the target lacks. Empty unless they are to be copied. */
-    List<Acl> plan(Collection<String> topics, boolean copies, Consumer<Finding> refusals, Consumer<Finding> warnings) {
+    List<Acl> plan(Collection<String> topics, Mode mode, Consumer<Finding> refusals, Consumer<Finding> warnings) {
         Result<AclMessages.Listing> from = withResourceIds(list(source));
         Result<AclMessages.Listing> to = list(target);
+        Optional<Finding> leak = mode == Mode.GUARD ? leak(from, to, topics) : Optional.empty();
+        if (leak.isPresent()) {
+            refusals.accept(leak.get());
+            return List.of();
+        }
+        boolean copies = mode == Mode.COPY;
         if (from.ok() || from.error() == Errors.SECURITY_DISABLED) {
             unusable(from, to, topics).ifPresent(warnings);
         }
@@ -91,6 +106,33 @@ record AclCopy(Side source, Side target) {
                             "the target denies ALTER on the cluster, which --acls needs. Allow that to the principal of --to-config"));
         }
         return List.copyOf(missing);
+    }
+
+    /** Present if a client that the source keeps from these topics could use them on the target. */
+    static Optional<Finding> leak(
+            Result<AclMessages.Listing> from, Result<AclMessages.Listing> to, Collection<String> topics) {
+        Set<Acl> relevant = from.ok() ? relevant(from.value().acls(), topics) : Set.of();
+        String waiver = "or add --no-acls if the topics may be more open there";
+        if (to.error() == Errors.SECURITY_DISABLED
+                && (!relevant.isEmpty() || from.error() == Errors.CLUSTER_AUTHORIZATION_FAILED)) {
+            return Optional.of(Code.ACLS_MISSING.of(
+                    null,
+                    "the source enforces ACLs, but the target has no authorizer, so every client would have full access. "
+                            + "Give the target an authorizer and add --acls, " + waiver));
+        }
+        Collection<Acl> onTarget = to.ok() ? to.value().acls() : List.of();
+        List<Acl> denies = relevant.stream()
+                .filter(acl -> acl.type() == AclResource.TOPIC && !onTarget.contains(acl))
+                .filter(acl -> onTarget.stream().anyMatch(acl::restricts))
+                .toList();
+        return denies.isEmpty()
+                ? Optional.empty()
+                : Optional.of(Code.ACLS_MISSING.of(
+                        null,
+                        "the target allows what the source denies, because it lacks "
+                                + Printable.list(denies, Acl::toString, 10)
+                                + ". Add --acls to create the source's ACLs, "
+                                + waiver));
     }
 
     /**

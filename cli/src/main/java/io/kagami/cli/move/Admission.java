@@ -60,7 +60,8 @@ final class Admission {
         if (present.isEmpty()) {
             return;
         }
-        Plan plan = move.planner().plan(metadata, groups, present, state.copiesAcls(), false);
+        Plan plan = move.planner()
+                .plan(metadata, groups, present, state.copiesAcls() ? AclCopy.Mode.COPY : AclCopy.Mode.COMPARE, false);
         // The warnings about the whole move were printed with its plan.
         move.warn(plan.warnings().stream()
                 .filter(warning -> warning.topic() != null)

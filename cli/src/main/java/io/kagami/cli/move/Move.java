@@ -150,7 +150,9 @@ final class Move implements AutoCloseable {
                 .toList();
         boolean acls = request.acls() || state.copiesAcls();
         screen.status("Planning the move of " + Numbers.of(added.topics().size(), "topic"));
-        plan = move.planner().plan(added, copy.observe(added), aclTopics, acls, true);
+        boolean guards = !request.noAcls() && !added.topics().isEmpty();
+        AclCopy.Mode aclMode = acls ? AclCopy.Mode.COPY : guards ? AclCopy.Mode.GUARD : AclCopy.Mode.COMPARE;
+        plan = move.planner().plan(added, copy.observe(added), aclTopics, aclMode, true);
         screen.plan(
                 move.source().cluster(),
                 move.target().cluster(),

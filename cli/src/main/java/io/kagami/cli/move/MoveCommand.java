@@ -62,6 +62,9 @@ public final class MoveCommand implements Callable<Integer> {
     @Option(names = "--acls", description = "Create the source's ACLs for these topics on the target.")
     private boolean acls;
 
+    @Option(names = "--no-acls", description = "Move the topics even if the target allows what the source denies.")
+    private boolean noAcls;
+
     @Option(names = "--dry-run", description = "Print the plan and change nothing.")
     private boolean dryRun;
 
@@ -116,6 +119,7 @@ public final class MoveCommand implements Callable<Integer> {
         require(
                 !dryRun || !(abandon || startOver),
                 "--dry-run cannot be used with --abandon or --start-over, which ask before they act");
+        require(!acls || !noAcls, "--acls cannot be used with --no-acls");
         require(!force || finish || abandon, "--force requires --finish or --abandon");
         require(!startOver || !topics.topics().isEmpty(), "--start-over requires --topics");
         Selection selection = new Selection(topics.topics(), topics.exclude());
@@ -135,6 +139,7 @@ public final class MoveCommand implements Callable<Integer> {
                     selection,
                     each -> each.filter(spec),
                     acls,
+                    noAcls,
                     dryRun,
                     yes,
                     finish,

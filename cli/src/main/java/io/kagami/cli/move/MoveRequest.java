@@ -12,6 +12,7 @@ record MoveRequest(
         Selection selection,
         Function<Selection, Predicate<String>> filters,
         boolean acls,
+        boolean noAcls,
         boolean dryRun,
         boolean yes,
         boolean finish,

@@ -63,7 +63,7 @@ final class Planner {
             ClusterMetadata metadata,
             GroupReader.Listing listing,
             Collection<String> aclTopics,
-            boolean copiesAcls,
+            AclCopy.Mode aclMode,
             boolean whole) {
         List<SourceTopic> topics = new TopicSurvey(source, refusals::add).read(metadata);
         Set<String> names = metadata.topics().keySet();
@@ -78,7 +78,7 @@ final class Planner {
             existing = checkTargetTopics(names);
             checkTargetGroups(groups);
             AclCopy access = new AclCopy(source, target);
-            acls = access.plan(aclTopics, copiesAcls, refusals::add, warnings::add);
+            acls = access.plan(aclTopics, aclMode, refusals::add, warnings::add);
             access.missingUsers().ifPresent(warnings::add);
         }
         if (refusals.isEmpty() || !whole) {

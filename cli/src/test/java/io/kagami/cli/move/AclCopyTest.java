@@ -3,7 +3,9 @@ package io.kagami.cli.move;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclMessages.Listing;
 import io.kagami.protocol.acl.AclResource;
+import io.kagami.protocol.client.admin.Result;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -11,6 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.PatternType;
 import org.junit.jupiter.api.Test;
 
@@ -34,6 +37,36 @@ class AclCopyTest {
 
     private static Set<Acl> acls(String... texts) {
         return Stream.of(texts).map(AclCopyTest::acl).collect(Collectors.toSet());
+    }
+
+    private static Result<Listing> listing(String... texts) {
+        return Result.of(new Listing(acls(texts), 0));
+    }
+
+    private static boolean leaks(Result<Listing> source, Result<Listing> target) {
+        return AclCopy.leak(source, target, List.of("shop")).isPresent();
+    }
+
+    @Test
+    void aTargetWithoutAnAuthorizerLeaksTheTopicsThatTheSourceProtects() {
+        Result<Listing> open = Result.failed(Errors.SECURITY_DISABLED.exception());
+        Result<Listing> hidden = Result.failed(Errors.CLUSTER_AUTHORIZATION_FAILED.exception());
+
+        assertThat(leaks(listing("ALLOW app READ TOPIC shop"), open)).isTrue();
+        assertThat(leaks(hidden, open)).isTrue();
+        assertThat(leaks(listing("ALLOW app READ TOPIC other"), open)).isFalse();
+        assertThat(leaks(open, open)).isFalse();
+        assertThat(leaks(hidden, listing())).isFalse();
+        assertThat(leaks(listing("ALLOW app READ TOPIC shop"), listing())).isFalse();
+    }
+
+    @Test
+    void aMissingDenyLeaksOnlyWhereTheTargetAllows() {
+        Result<Listing> source = listing("ALLOW * READ TOPIC *", "DENY guest READ TOPIC shop");
+
+        assertThat(leaks(source, listing("ALLOW * READ TOPIC *"))).isTrue();
+        assertThat(leaks(source, source)).isFalse();
+        assertThat(leaks(source, listing("ALLOW app READ TOPIC *"))).isFalse();
     }
 
     @Test

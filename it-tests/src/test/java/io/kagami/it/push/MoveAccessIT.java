@@ -109,6 +109,13 @@ class MoveAccessIT {
                     .contains("ACLS_MISSING");
             allow(source, "ALLOW other READ TOPIC ledger");
             assertThat(planWarnings(fromFile, toFile, "ledger")).doesNotContain("ACLS_MISSING");
+
+            allow(source, "DENY other READ TOPIC ledger");
+            allow(target, "ALLOW other READ TOPIC ledger");
+            String plain = "--from-config " + fromFile + " --to-config " + toFile + " --topics ledger --dry-run";
+            assertThat(MoveRun.fresh("access-plan").run(plain.split(" ")).refused())
+                    .containsExactly("ACLS_MISSING");
+            MoveRun.fresh("access-plan").run((plain + " --no-acls").split(" ")).is(0, "PLANNED");
         }
     }
 

@@ -3,6 +3,7 @@ package io.kagami.sim.push;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 import static io.kagami.sim.mirror.TargetWorld.codes;
+import static io.kagami.sim.mirror.TargetWorld.refusal;
 import static io.kagami.sim.push.PushWorld.HANDOVER_MS;
 import static org.apache.kafka.common.acl.AclPermissionType.ALLOW;
 import static org.apache.kafka.common.acl.AclPermissionType.DENY;
@@ -188,6 +189,42 @@ class MovedRightsTest {
                     .containsExactly(StatusCode.TARGET_ALLOWS_MORE, StatusCode.TARGET_ALLOWS_LESS);
             assertThat(requests.stream().distinct())
                     .containsSubsequence(ApiKeys.DESCRIBE_ACLS, ApiKeys.INCREMENTAL_ALTER_CONFIGS);
+        });
+    }
+
+    private static void removeKafkasAuthorizer(PushWorld world) {
+        world.source.acls = new DescribeAclsResponseData().setErrorCode(Errors.SECURITY_DISABLED.code());
+    }
+
+    @Test
+    void aProtectedTopicIsNotCreatedOnAnOpenTargetUnlessThatIsWaived() {
+        simulate(world -> {
+            removeKafkasAuthorizer(world);
+            world.createLocalTopic(0);
+            assertThat(refusal(world.operator.push(TOPIC, Permit.DRY_RUN)))
+                    .containsExactly(StatusCode.PUSH_TARGET_OPEN);
+            assertThat(refusal(world.operator.push(TOPIC))).containsExactly(StatusCode.PUSH_TARGET_OPEN);
+
+            ok(world.operator.alter("acls.exclude", "*"));
+            assertThat(codes(ok(world.operator.push(TOPIC)))).contains(StatusCode.PUSH_CREATES);
+        });
+    }
+
+    @Test
+    void aTopicIsCreatedOnATargetWithAnAuthorizer() {
+        simulate(world -> {
+            world.createLocalTopic(0);
+            assertThat(codes(ok(world.operator.push(TOPIC)))).contains(StatusCode.PUSH_CREATES);
+        });
+    }
+
+    @Test
+    void aTopicReturnsToItsOpenSource() {
+        simulate(world -> {
+            removeKafkasAuthorizer(world);
+            world.mirrorTopic();
+            world.drain();
+            assertThat(codes(ok(world.operator.push(TOPIC)).notices())).containsExactly(StatusCode.TARGET_ALLOWS_MORE);
         });
     }
 }

@@ -21,6 +21,7 @@ import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.push.core.SavedTarget;
 import io.kagami.mirror.push.core.TargetMemory;
+import io.kagami.mirror.source.SourceSecurity;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.MirrorOperation.State;
@@ -48,6 +49,7 @@ final class PushCommand implements Runnable {
     private final Function<String, CompletableFuture<SavedTarget>> undos;
     private int done;
     private boolean salvageReported;
+    private boolean targetIsOpen;
 
     PushCommand(
             PushPeers peers,
@@ -71,7 +73,8 @@ final class PushCommand implements Runnable {
                 : new TargetAccess(peers, request.topics())
                         .differences()
                         .thenAccept(found -> found.forEach(operation::warn));
-        compared.thenCompose(warned -> peers.flow()
+        compared.thenCompose(warned -> askForAuthorizer())
+                .thenCompose(asked -> peers.flow()
                         .each(request.topics(), PushPeers.TOPICS_AT_ONCE, name -> Flow.attempt(() -> runTopic(name))
                                 .exceptionally(failure -> PushResults.failed(name, failure))
                                 .thenAccept(result -> {
@@ -91,6 +94,33 @@ final class PushCommand implements Runnable {
                         operation.warn("the target's ACLs for the groups were not checked: " + Texts.reason(failure));
                     }
                     operation.finish();
+                });
+    }
+
+    /** An undo only returns what the target had. A target that does not list its ACLs has an authorizer, or gets a warning. */
+    private CompletableFuture<?> askForAuthorizer() {
+        if (ends()
+                || request.permits().contains(Permit.UNDO)
+                || !mirror.cluster().acls().hasAuthorizer()
+                || !mirror.config().syncs().syncsAcls()) {
+            return completedFuture(null);
+        }
+        return new SourceSecurity(peers.client().cluster())
+                .acls(mirror.config())
+                .handle((listing, failure) -> targetIsOpen = failure == null && listing.isEmpty());
+    }
+
+    /** A topic that the target already has is no more open than before. */
+    private CompletableFuture<Void> requireProtection(String topic) {
+        if (!targetIsOpen) {
+            return completedFuture(null);
+        }
+        return peers.flow()
+                .retry(PushPeers.RETRY_MS, () -> peers.topics().describe(topic))
+                .thenAccept(target -> {
+                    if (!target.exists()) {
+                        throw new Halt(StatusCode.PUSH_TARGET_OPEN.of());
+                    }
                 });
     }
 
@@ -222,7 +252,9 @@ final class PushCommand implements Runnable {
             throw new Halt(StatusCode.NOT_ON_BUFFER.of("push a topic again from its start"));
         }
         requireNoEarlierStart(local.name());
-        return (request.permits().contains(Permit.UNDO) ? undos.apply(local.name()) : completedFuture(SavedTarget.NONE))
+        return (request.permits().contains(Permit.UNDO)
+                        ? undos.apply(local.name())
+                        : requireProtection(local.name()).thenApply(allowed -> SavedTarget.NONE))
                 .thenCompose(
                         saved -> new PushStart(peers, operation, local, !unnamed.contains(local.name()), saved).run());
     }
