@@ -19,6 +19,7 @@ import io.kagami.it.support.Fill;
 import io.kagami.it.support.FullTier;
 import io.kagami.it.support.Operator;
 import io.kagami.it.support.Reading;
+import io.kagami.it.support.security.Canary;
 import io.kagami.it.support.security.ClientProperties;
 import io.kagami.it.support.security.TestAcls;
 import io.kagami.protocol.status.CutStatus;
@@ -71,7 +72,7 @@ class DefaultFailoverIT {
     private static final Duration SYNC = Duration.ofSeconds(30);
 
     private static final String KEY_FILE = "mirror-secrets.key";
-    private static final Pattern SERVER_LINE = Pattern.compile("(?m)^\\s*([a-z.]+)=(\\S+)$");
+    private static final Pattern SERVER_LINE = Pattern.compile("(?m)^ +([\\w.-]+)=(.+)$");
 
     @InjectSoftAssertions
     private SoftAssertions softly;
@@ -173,11 +174,12 @@ class DefaultFailoverIT {
 
     /** Adds the printed lines to the server files, and the nodes and the administrator to the super users. */
     private void addAuthorizer(Cli.Result refused) {
+        String password = Canary.password("kagami-admin");
         Map<String, String> lines = new HashMap<>();
         SERVER_LINE
                 .matcher(refused.out() + refused.err())
                 .results()
-                .forEach(line -> lines.put(line.group(1), line.group(2)));
+                .forEach(line -> lines.put(line.group(1), line.group(2).replace("SECRET", password)));
         softly.assertThat(lines).as("the remedy in %s", refused).containsKey("authorizer.class.name");
         lines.merge("super.users", "User:node;User:admin", (printed, own) -> printed + ";" + own);
         sites.restartKagamiWith(lines);

@@ -143,6 +143,10 @@ final class ReadmeSites implements AutoCloseable {
     public void close() throws IOException {
         try (kafka;
                 link) {
+            if (secured) {
+                // Closing a running node needs its PLAINTEXT listener, which now requires a login.
+                nodes.ids().forEach(id -> nodes.node(id).kill9());
+            }
             nodes.close();
         }
     }
