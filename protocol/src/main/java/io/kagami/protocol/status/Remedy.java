@@ -84,11 +84,7 @@ public enum Remedy {
                     "If applications stay here, run `kagami bucket take-over`", "resumes retention and compaction")),
     FAIL_OVER_WITHOUT_CUT("A failover with --covered-offsets needs no cut"),
     ABANDON_CUT("To release the others without the guarantee, repeat the failover with --force and --covered-offsets"),
-    KEEP_CUT(
-            "Set the mirror config failover.mode=consistent, and allow the mirror's principal READ on __consumer_offsets and __transaction_state"),
     CHOOSE_FAILOVER("Fail over with --consistent to discard them, or with --covered-offsets to keep them"),
-    STORE_MODE("Set the mirror config failover.mode=consistent"),
-    STORE_OFFSET_GAP("If they do, set the mirror config failover.offset.gap=auto"),
     GIVE_OFFSET_GAP(
             "Give --offset-gap a number that exceeds what a partition of the source can have received, or none"),
     REPEAT_WITH_OFFSET_GAP(
@@ -134,7 +130,7 @@ public enum Remedy {
     ALLOW_DESCRIBE_GROUPS(
             "If it has groups, allow the mirror's principal DESCRIBE on them, or their offsets are not synced"),
     ALLOW_GROUP_CONFIGS(
-            "Allow the mirror's principal DESCRIBE_CONFIGS on these groups if the source has that right, or set their configs on the destination"),
+            "Allow the mirror's principal DESCRIBE_CONFIGS on these groups if the source has that right, or set their configs on the destination, above all share.isolation.level"),
     ALLOW_QUOTAS("Allow the mirror's principal DESCRIBE_CONFIGS on the source's cluster"),
     SYNC_QUOTAS("Set them on the destination, or set the mirror config quotas.sync=true"),
     SET_QUOTAS("Set the intended quotas on the destination with kafka-configs.sh"),
@@ -230,7 +226,8 @@ public enum Remedy {
     COPY_ACKNOWLEDGEMENTS(
             "Where a group has acknowledged nothing yet, set its start offset on the other cluster. For other groups, groups.share.acknowledgements=true and CLUSTER_ACTION there avoid these repeats"),
     ALLOW_CLUSTER_ACTION("Grant it there, or set groups.share.acknowledgements=false"),
-    WRITE_DEAD_LETTERS("Let these applications write their failed records to a topic themselves"),
+    WRITE_DEAD_LETTERS(
+            "Let these applications write their failed records to a topic themselves, and then turn off their dead-letter queue on the source"),
     SET_GROUP_CONFIGS(
             "Set them on the target before these applications start there, or allow the mirror's principal DESCRIBE_CONFIGS and ALTER_CONFIGS on the groups"),
     EXCLUDE_OR_DELETE_GROUP(
@@ -339,6 +336,8 @@ public enum Remedy {
     END_FORWARDING(
             "Move its producers back to the source, then run `kagami mirrors forward NAME --topics TOPICS --off`",
             "forward NAME --topics TOPICS --off"),
+    PROTECT_TARGET(
+            "Give the target an authorizer, or set the mirror config acls.exclude=* if the topic may be open there"),
     EXCLUDE_OTHER_TOPIC(
             "Leave it out with --exclude",
             new Destructive(
@@ -392,7 +391,6 @@ public enum Remedy {
     AWAIT_HANDOVER(
             "Repeat the handover with the names of its topics to wait for it. If the target is lost, `kagami mirrors push NAME --topics TOPICS --off --force` makes the topic writable again"),
     REVIEW_KEPT("Review it with `kagami mirrors kept NAME`"),
-    SET_KEPT_RETENTION("Set the mirror config kept.retention.ms, for example to 604800000 for seven days"),
     UNDO_TO_POINT(
             "To undo what it has mirrored, such as bad records, a group reset or a purge, add --to with a time before the mistake"),
     UNDO_AGAIN(
@@ -405,6 +403,9 @@ public enum Remedy {
             "Check the name. If Kagami has deleted its copy, return the topic from the backup as in docs/operate/backup.md"),
     UNDO_EARLIER(
             "If that undo was right, nothing is left to do. Otherwise give an earlier time, or add --force to bring those records back"),
+    REVIEW_OR_FORCE_TAIL(
+            "Salvage it without --append, and review the files",
+            new Destructive("To append it anyway, add --force", "replaces newer values with older ones")),
     CHOOSE_TRANSACTIONS(
             "Add --transactions=skip if they were computed from other topics, or --transactions=append if their producer will not send them again"),
     ADD_DISK_SPACE("Add disk space, mirror fewer topics, or set a later start position");

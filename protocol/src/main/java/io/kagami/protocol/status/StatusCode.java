@@ -120,11 +120,6 @@ public enum StatusCode {
             "no partition becomes writable before these have reached the cut: {partitions}",
             Remedy.ABANDON_CUT),
     CUT_ABANDONED(DIFFERS, "a forced failover without the cut ended the wait for the other partitions"),
-    CUT_RECOMMENDED(
-            DIFFERS,
-            "these topics have transactional producers, whose work a failover can tear or repeat: {names}",
-            Remedy.KEEP_CUT),
-    CUT_PRODUCERS_UNKNOWN(DIFFERS, "it is not known whether all topics are free of transactions: {reason}"),
     CUT_ABSENT(
             TEARS,
             "exactly-once results are not guaranteed through a failover, because no consistent cut is proven<: {reason}>"),
@@ -166,11 +161,6 @@ public enum StatusCode {
             "the cut would discard {span} of copied records: {plainRecords} plain records, and {commits} committed transactions, counted per partition."
                     + " A failover without the cut keeps them, but can tear or repeat transactions",
             Remedy.CHOOSE_FAILOVER),
-    CUT_NOT_CHOSEN(DIFFERS, "the mirror keeps a cut, but only a failover with --consistent uses it", Remedy.STORE_MODE),
-    OFFSET_GAP_RECOMMENDED(
-            DIFFERS,
-            "these groups commit offsets without joining, as Flink does, so they may resume from offsets of their own that a failover uses again: {groups}",
-            Remedy.STORE_OFFSET_GAP),
 
     // Schema registries
     REGISTRY_NOT_READY(
@@ -374,6 +364,10 @@ public enum StatusCode {
             "after a consistent failover, applications compute their transactions again, also those that another application reads,"
                     + " so the commands skip them; use --transactions=append only for a producer that has no input to resume from"),
     TAIL_COMPACTED(DIFFERS, "the topic is compacted, so an appended record replaces any newer value of its key"),
+    TAIL_REPLACES_VALUES(
+            LOSES,
+            "the topic is compacted, and its tail could replace values that were written since the failover, so it was not appended",
+            Remedy.REVIEW_OR_FORCE_TAIL),
     LEDGER_UNREADABLE(DIFFERS, "the loss ledger cannot be read, so its entries may be missing here: {reason}"),
     NOT_OFFLOADING(DIFFERS, "topics.offload matches {topics}, which cannot offload: {reason}"),
     OVERRIDE_REFUSED(DIFFERS, "topic {topic}: override {config}={value} was not synced: {reason}"),
@@ -441,10 +435,6 @@ public enum StatusCode {
             "what is kept of the topic has changed since the preview, so it was not accepted",
             Remedy.REVIEW_KEPT),
     ACCEPT_BLOCKED(DIFFERS, "the change cannot be accepted now: {reason}"),
-    EXPIRY_RECOMMENDED(
-            DIFFERS,
-            "records that the source deletes by an intended change are kept until somebody accepts it",
-            Remedy.SET_KEPT_RETENTION),
     ACCEPT_REMOVES(
             DIFFERS,
             "accepting the configs removes {records} of the present records per topic, possibly without a salvage file"),
@@ -1300,6 +1290,10 @@ public enum StatusCode {
             "operation {operation} is changing the topic's push; wait for it with `kagami mirrors wait {mirror} {operation}`"),
     PUSH_UNSUPPORTED(DIFFERS, "a push needs the requests of Apache Kafka 2.8, and message format 2: {reason}"),
     PUSH_DENIED(DIFFERS, "the target denies the mirror's principal {operations} on {resource}", Remedy.ALLOW_ON_TARGET),
+    PUSH_TARGET_OPEN(
+            DIFFERS,
+            "this cluster has an authorizer and the target has none, so every client there could read the new topic",
+            Remedy.PROTECT_TARGET),
     PUSH_ACTIVE_WRITERS(
             DIFFERS,
             "producers are still writing to the target's partition {partitions}< (producer IDs {producers})>",

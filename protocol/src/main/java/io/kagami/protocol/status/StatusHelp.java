@@ -52,8 +52,6 @@ public final class StatusHelp {
             case CUT_GROUPS_UNSET ->
                 "Such a group had no offset at the cut, its ID belongs to a group of another type on this cluster,"
                         + " or its coordinator is full. Set its offsets before it starts.";
-            case CUT_RECOMMENDED, CUT_PRODUCERS_UNKNOWN ->
-                "A plan sees the producers that the source remembers, by default for a day, and none before Kafka 2.8.";
 
             case LOGS_DIVERGE, EMPTY_LOG_DIVERGES ->
                 "The source has lost records that were already mirrored, as in an unclean leader election or a crash.";

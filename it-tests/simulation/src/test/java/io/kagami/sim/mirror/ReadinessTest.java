@@ -291,10 +291,11 @@ class ReadinessTest {
             mirror(world, "t0", "t1");
 
             assertThat(planWarnings(world)).contains(deadLetters);
-            assertThat(groupWarnings(world)).containsExactly(repeats, deadLetters);
+            assertThat(checked(world, Severity.ERROR)).containsExactly(deadLetters.with("sync", "groups"));
+            assertThat(groupWarnings(world)).containsExactly(repeats);
             Map<String, String> configs = world.source.groups.configs.remove("workers");
             world.run(65_000);
-            assertThat(groupWarnings(world)).containsExactly(repeats);
+            assertThat(checked(world, Severity.ERROR)).isEmpty();
 
             world.source.groups.configs.put("workers", configs);
             assertThat(ok(world.operator.drain("t0", 30_000)).topics().get(0).errorMessage())
@@ -316,7 +317,9 @@ class ReadinessTest {
             world.run(5_000);
             long silentMs = world.world.scheduler().nowMs() - lostAtMs;
 
-            assertThat(groupWarnings(world)).containsAll(groups);
+            assertThat(world.operator.check("all").findings())
+                    .map(finding -> finding.notice().with("sync", null))
+                    .containsAll(groups);
             assertThat(world.operator.check("all").offsetsAgeMs()).isBetween(silentMs, silentMs + 40_000);
             assertThat(ok(world.operator.stop("t0")).topics().get(0).errorMessage())
                     .contains(
