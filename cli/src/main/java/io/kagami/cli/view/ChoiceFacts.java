@@ -24,9 +24,4 @@ public final class ChoiceFacts {
             json.put("failover", map);
         }
     }
-
-    /** The flag that a suggested failover of all topics needs to reach a proven cut. A stored mode is the operator's decision, and gets none. */
-    public static String cutFlag(StoredFailover stored) {
-        return stored == null || stored.mode() == null ? " --consistent" : "";
-    }
 }

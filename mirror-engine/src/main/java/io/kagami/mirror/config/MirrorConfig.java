@@ -173,15 +173,6 @@ public record MirrorConfig(
                 .trim());
     }
 
-    public static boolean keepsCut(Map<String, String> configs) {
-        return CutPolicy.of(configs) == CutPolicy.ALWAYS;
-    }
-
-    /** Whether the configs ask for a cut, also without transactions. */
-    public boolean keepsCut() {
-        return cutPolicy == CutPolicy.ALWAYS;
-    }
-
     public static Refused invalid(List<String> problems) {
         return new Refused(
                 Errors.INVALID_CONFIG.code(), Printable.text("mirror configuration: " + String.join("; ", problems)));

@@ -287,7 +287,13 @@ public final class ReadinessCheck {
         forecast.warnings().stream()
                 .filter(notice -> !notice.is(StatusCode.GROUPS_NOT_COVERED) && !reported.contains(notice.code()))
                 .filter(notice -> Consequence.of(notice).isSevere())
-                .forEach(notice -> add(Severity.WARNING, FindingKind.GROUP_OFFSETS, notice));
+                .forEach(notice -> {
+                    if (!notice.is(StatusCode.CUT_NOT_USED)) {
+                        add(Severity.WARNING, FindingKind.GROUP_OFFSETS, notice);
+                    } else if (!reported.contains(StatusCode.CUT_ABSENT.name())) {
+                        add(Severity.ERROR, FindingKind.CUT, notice);
+                    }
+                });
     }
 
     /** An unreadable ledger may hide a finding. */
@@ -406,10 +412,9 @@ public final class ReadinessCheck {
     private void checkCut(CutStatus cut) {
         FailoverChoice.Mode mode = mirror.config().failover().mode();
         Severity severity = mode == null || mode == FailoverChoice.Mode.CONSISTENT ? Severity.ERROR : Severity.WARNING;
-        // Without a stored mode, the failover uses the cut only if a flag asks for it.
         assessor.cuts()
                 .incomplete(active)
-                .ifPresent(notice -> add(mode == null ? Severity.WARNING : severity, FindingKind.CUT, notice));
+                .ifPresent(notice -> add(severity, FindingKind.CUT, notice));
         if (cut.ageMs() > Math.max(maxLagMs, CUT_AGE_MS)) {
             Notice old = StatusCode.CUT_OLD.of(cut.age()).with("ageMs", cut.ageMs());
             add(severity, FindingKind.CUT, cut.explain(old));

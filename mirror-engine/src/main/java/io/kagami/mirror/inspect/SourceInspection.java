@@ -130,7 +130,7 @@ public final class SourceInspection {
             return completedFuture(null);
         }
         aclsRequested = true;
-        List<String> forCut = mirror.config().keepsCut() ? SourceAbilities.CUT_TOPICS : List.of();
+        List<String> forCut = mirror.keepsCut() ? SourceAbilities.CUT_TOPICS : List.of();
         return Stages.accept(
                 mirror.flow()
                         .on(MetadataCalls.withOperations(

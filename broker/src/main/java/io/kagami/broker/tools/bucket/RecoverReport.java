@@ -97,7 +97,7 @@ record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery m
             print(metadata.frozen() ? "Then, to make the mirrored topics writable:" : "Then check it:");
         }
         for (String mirror : mirrors) {
-            print("  " + CommandText.of(next(mirror), new CommandContext(mirror, List.of(), connection)));
+            print("  " + CommandText.of(next(), new CommandContext(mirror, List.of(), connection)));
         }
         if (metadata.frozen()) {
             print("To end the freeze, and resume mirroring, retention and backups:");
@@ -113,13 +113,8 @@ record RecoverReport(BucketSession session, BrokerConfig config, PointRecovery m
                 + CommandText.quoted(session.options().config));
     }
 
-    private String next(String mirror) {
-        if (!metadata.frozen()) {
-            return "kagami mirrors check NAME";
-        }
-        return MirrorConfig.keepsCut(metadata.point().mirrors().get(mirror).configs())
-                ? "kagami mirrors failover NAME --topics all --consistent"
-                : "kagami mirrors failover NAME --topics all";
+    private String next() {
+        return metadata.frozen() ? "kagami mirrors failover NAME --topics all" : "kagami mirrors check NAME";
     }
 
     private List<String> topics(Predicate<TopicImage> which) {

@@ -159,7 +159,7 @@ class BucketRecoveryTest {
             assertThat(result.exitCode()).as(result.err()).isZero();
             copy.start();
             assertThat(copy.node.cluster().image().bucket().hasOffloaded()).isEqualTo(lazy);
-            String command = "mirrors failover m --topics all --consistent";
+            String command = "mirrors failover m --topics all";
             assertThat(result.out()).contains(command + " --bootstrap-server " + copy.node.address(Node.PORT));
             mirror.operator.via(copy.node, () -> {
                 assertThat(mirror.operator.cli(command.split(" "))).matches(run -> run.exitCode() == 0);

@@ -186,7 +186,9 @@ class CutReportsTest {
             world.source.groups.commit("app", "paid", 0, 2, -1);
             world.run(5_000);
 
-            assertThat(world.operator.stop("all", Permit.DRY_RUN).notices())
+            assertThat(world.operator
+                            .stop("all", Permit.COVERED_OFFSETS, Permit.DRY_RUN)
+                            .notices())
                     .anyMatch(notice -> notice.is(StatusCode.CHANGELOGS_INCOMPLETE));
             for (MirrorResponse response : List.of(
                     world.operator.stop("all", Permit.CONSISTENT, Permit.DRY_RUN),

@@ -183,6 +183,7 @@ class DefaultCutTest {
             ok(world.operator.stop("clicks", Permit.COVERED_OFFSETS));
             assertThat(saysTorn("clicks")).isFalse();
 
+            assertCause(errors("debits"), StatusCode.CUT_NOT_USED, StatusCode.CUT_NEEDS_TOPICS);
             MirrorResponse response = ok(world.operator.stop("debits"));
             assertCause(response.notices(), StatusCode.CUT_NOT_USED, StatusCode.CUT_NEEDS_TOPICS);
             assertThat(TargetWorld.codes(response.notices())).contains(StatusCode.CUT_WOULD_BE_SPENT);

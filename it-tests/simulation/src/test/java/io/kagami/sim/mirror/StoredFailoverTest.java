@@ -241,7 +241,7 @@ class StoredFailoverTest {
     @Test
     void aMissingCutFailsTheCheckUnlessAnotherModeIsStored() {
         simulate(1, world -> {
-            mirror(world, Map.of());
+            mirror(world, Map.of(MODE, "covered"));
             world.source.hidden.put(Transactions.STATES, Errors.TOPIC_AUTHORIZATION_FAILED);
             ok(world.operator.alter(MODE, "consistent"));
             world.run(10_000);

@@ -1,5 +1,6 @@
 package io.kagami.mirror.config.admission;
 
+import io.kagami.mirror.config.CutPolicy;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.config.AclRules;
 import io.kagami.mirror.config.MirrorConfig;
@@ -145,7 +146,7 @@ public final class ConfigAdmission {
         if (!tiered && !config.offload().isEmpty() && !configs.get(offload).equals(stored.get(offload))) {
             problems.add(offload + " needs tiered storage; " + Offloading.SET_UP);
         }
-        if (config.keepsCut()
+        if (config.cutPolicy() == CutPolicy.ALWAYS
                 && configs.getOrDefault(MirrorKey.FAILOVER_CONSISTENT.key(), "")
                         .trim()
                         .equalsIgnoreCase("false")) {

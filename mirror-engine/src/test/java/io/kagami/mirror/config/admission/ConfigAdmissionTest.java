@@ -1,5 +1,6 @@
 package io.kagami.mirror.config.admission;
 
+import io.kagami.mirror.config.CutPolicy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -167,7 +168,7 @@ class ConfigAdmissionTest {
         Map<String, String> typed = Map.of("failover.mode", " Consistent ", "failover.offset.gap", "AUTO ");
         MirrorConfig config = admission.admit("m", stored, typed, false).config();
         assertThat(config.failover()).isEqualTo(new FailoverChoice(FailoverChoice.Mode.CONSISTENT, OffsetGap.AUTO));
-        assertThat(List.of(config.keepsCut(), MirrorConfig.keepsCut(typed))).containsOnly(true);
+        assertThat(List.of(config.cutPolicy(), CutPolicy.of(typed))).containsOnly(CutPolicy.ALWAYS);
 
         for (String key : typed.keySet()) {
             for (String value : List.of("", "0", "-1", "true", "1,000", "1e6", "100000000001", "9".repeat(30))) {
