@@ -59,6 +59,7 @@ final class LogLoader implements SegmentLoad.Sink {
     private ProducerTable seen = ProducerMemory.PROCESS.newTable();
     private EpochHistory epochs = EpochHistory.EMPTY;
     private ProducerSnapshots.Loaded snapshot;
+    private RecentSnapshots recent;
     private long unbrokenFrom;
     private long removedEnd;
     private RecoverySalvage salvage;
@@ -188,6 +189,7 @@ final class LogLoader implements SegmentLoad.Sink {
         if (!evicted.isEmpty()) {
             resumeAfterEvicted(snapshots);
         }
+        recent = snapshots.recent();
         snapshot = snapshots.load(firstDoubtful(bases, before));
         if (snapshot != null && !bases.isEmpty() && snapshot.offset() < bases.get(0)) {
             // it is of a log that was longer: what came between is unknown, and nobody may be refused for it
@@ -569,8 +571,13 @@ final class LogLoader implements SegmentLoad.Sink {
         epochs = epochs.assign(epoch, batch.baseOffset());
         if (snapshot != null && batch.baseOffset() >= snapshot.offset()) {
             snapshot.table().onBatch(batch.header(), batch.at(), control);
+            recent.onBatch(batch.sizeInBytes(), batch.lastOffset() + 1, snapshot.table());
         }
-        return seen.onBatch(batch.header(), batch.at(), control);
+        Aborted aborted = seen.onBatch(batch.header(), batch.at(), control);
+        if (snapshot == null) {
+            recent.onBatch(batch.sizeInBytes(), batch.lastOffset() + 1, seen);
+        }
+        return aborted;
     }
 
     @Override

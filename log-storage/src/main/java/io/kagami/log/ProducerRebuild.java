@@ -19,7 +19,7 @@ final class ProducerRebuild {
      */
     static ProducerTable at(long endOffset, ProducerSnapshots snapshots, SegmentList segments, long seen)
             throws IOException {
-        ProducerSnapshots.Loaded newest = snapshots.load(endOffset);
+        ProducerSnapshots.Loaded newest = snapshots.loadNearest(endOffset);
         ProducerTable table = newest == null ? ProducerMemory.PROCESS.newTable() : newest.table();
         table.atLeast(seen);
         if (!from(newest == null ? 0 : newest.offset(), segments, table)) {

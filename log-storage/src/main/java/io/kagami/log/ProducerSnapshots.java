@@ -47,6 +47,8 @@ final class ProducerSnapshots {
     /** Guarded by {@link #taken}. */
     private long takenBytes;
 
+    private final RecentSnapshots recent = new RecentSnapshots();
+
     /** @param complete see {@link ProducerSnapshot.Read} */
     record Loaded(long offset, ProducerTable table, boolean complete) {}
 
@@ -80,9 +82,23 @@ final class ProducerSnapshots {
         return moved;
     }
 
+    RecentSnapshots recent() {
+        return recent;
+    }
+
     /** Remembers what the log below the offset says, until it is written. Writer only. */
     void take(long offset, ProducerTable table) throws IOException {
-        ByteBuffer bytes = ProducerSnapshot.write(table);
+        take(offset, ProducerSnapshot.write(table));
+    }
+
+    /** Before a stop, takes some of the recent snapshots. */
+    void takeRecent(int activeSegmentBytes) throws IOException {
+        for (RecentSnapshots.Snapshot snapshot : recent.worthStoring(activeSegmentBytes)) {
+            take(snapshot.offset(), snapshot.bytes().duplicate());
+        }
+    }
+
+    private void take(long offset, ByteBuffer bytes) throws IOException {
         boolean full;
         synchronized (taken) {
             ByteBuffer earlier = taken.put(offset, bytes);
@@ -101,6 +117,7 @@ final class ProducerSnapshots {
 
     /** Drops the snapshots that were not written, once the log no longer uses this directory. */
     void discard() {
+        recent.clear();
         synchronized (taken) {
             taken.clear();
             count(-takenBytes);
@@ -167,6 +184,7 @@ final class ProducerSnapshots {
 
     /** Removes those above an offset, durably: the log is about to be cut there, or does not reach that far. */
     void removeAbove(long offset) throws IOException {
+        recent.removeAbove(offset);
         synchronized (filesLock) {
             synchronized (taken) {
                 Map<Long, ByteBuffer> above = taken.tailMap(offset, false);
@@ -183,6 +201,7 @@ final class ProducerSnapshots {
 
     /** Removes those below the first segment; the newest one stays in any case, since a start depends on it. */
     void removeBelow(long firstBase) throws IOException {
+        recent.removeBelow(firstBase);
         synchronized (filesLock) {
             if (!files.isEmpty()) {
                 remove(List.copyOf(files.headSet(Math.min(firstBase, files.last()), false)));
@@ -215,6 +234,27 @@ final class ProducerSnapshots {
             disk.delete(FileNames.of(directory, offset, FileNames.SNAPSHOT));
             files.remove(offset);
         }
+    }
+
+    /** As {@link #load}, but takes a recent snapshot from memory if that is nearer. */
+    Loaded loadNearest(long atMost) throws IOException {
+        Optional<RecentSnapshots.Snapshot> nearest = recent.floor(atMost);
+        Long stored;
+        synchronized (filesLock) {
+            stored = files.floor(atMost);
+        }
+        if (nearest.isEmpty() || (stored != null && stored >= nearest.get().offset())) {
+            return load(atMost);
+        }
+        long offset = nearest.get().offset();
+        ProducerTable table = ProducerMemory.PROCESS.newTable();
+        try {
+            ProducerSnapshot.read(nearest.get().bytes().duplicate(), offset, table);
+        } catch (ProducerSnapshot.Unreadable e) {
+            table.discard();
+            throw new IOException("the producers at offset " + offset + " cannot be restored: " + e.getMessage(), e);
+        }
+        return new Loaded(offset, table, true);
     }
 
     /** The newest readable one at or below the offset, or null; unreadable ones are removed on the way. */

@@ -1,25 +1,22 @@
 package io.kagami.log;
 
 import io.kagami.log.core.BatchHeader;
-import io.kagami.log.core.HeaderDigest;
 import io.kagami.log.core.ScarceFiles;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskAction;
 import io.kagami.log.disk.FileReason;
-import io.kagami.log.segment.AbortedCursor;
-import io.kagami.log.segment.BatchScan;
-import io.kagami.log.segment.Damage;
 import io.kagami.log.segment.FileNames;
 import io.kagami.log.segment.Segment;
 import io.kagami.log.segment.SegmentList;
 import io.kagami.log.segment.SegmentLoad;
 import io.kagami.log.segment.SegmentSettings;
+import io.kagami.log.segment.SegmentTruncation;
+import io.kagami.log.segment.SegmentTruncation.Truncated;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -174,7 +171,12 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
     long cutAt(long newEnd, long nowMs) throws IOException {
         int keep = segments.floor(newEnd);
         removeFrom(keep + 1);
-        return cut(segments.get(keep), newEnd, keep, nowMs);
+        Segment old = segments.get(keep);
+        Truncated truncated = new SegmentTruncation(disk, directory, settings, nowMs).truncate(old, newEnd);
+        use(segments.first(keep).plus(truncated.segment()));
+        old.close();
+        directoryChanged = true;
+        return truncated.endOffset();
     }
 
     private void removeFrom(int index) throws IOException {
@@ -187,36 +189,6 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
         for (Segment segment : gone) {
             segment.close();
         }
-    }
-
-    /** Shortens a segment and opens it again as the one to append to; readers of the old one keep its mapped indexes. */
-    private long cut(Segment old, long newEnd, int index, long nowMs) throws IOException {
-        BatchScan found = old.find(newEnd, old.size(), BatchScan.threadWindow());
-        int bytes = found == null ? old.size() : (int) found.position();
-        Optional<HeaderDigest> kept = old.integrity().digestBelow(bytes);
-        AbortedCursor byMarker = new AbortedCursor(old);
-        SegmentLoad load = new SegmentLoad(disk, directory, settings, batch -> byMarker.at(batch.lastOffset()), nowMs);
-        SegmentLoad.Loaded loaded;
-        old.requireLease(); // The cursor could not reopen a truncated segment.
-        try {
-            old.cutTo(bytes);
-            loaded = load.load(old.baseOffset(), 0, new SegmentLoad.Mode(false, false, true));
-        } finally {
-            old.release();
-        }
-        if (loaded.segment().size() != bytes) {
-            // The file was deleted or replaced while it was open, so its name no longer leads to the kept batches.
-            loaded.segment().close();
-            throw new Damage(old.path() + " has " + loaded.segment().size() + " bytes after a truncation to " + bytes);
-        }
-        kept.ifPresent(loaded.segment().integrity()::inherit);
-        if (old.integrity().isSuspect()) {
-            loaded.segment().integrity().suspect(true);
-        }
-        use(segments.first(index).plus(loaded.segment()));
-        old.close();
-        directoryChanged = true;
-        return loaded.endOffset();
     }
 
     /** Removes all segments durably, runs the action, and begins anew at an offset. */

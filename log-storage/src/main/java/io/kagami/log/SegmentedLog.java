@@ -401,6 +401,7 @@ final class SegmentedLog implements PartitionLog {
                 active.appendAborted(aborted);
             }
             endOffset = BatchHeader.lastOffset(batches, at) + 1;
+            snapshots.recent().onBatch(size, endOffset, producers);
             position += size;
             at += size;
         }
@@ -795,6 +796,10 @@ final class SegmentedLog implements PartitionLog {
                 removals.onRemoved(removedEnd);
             }
             publish();
+            if (done) {
+                // They can name a transaction whose marker is gone now.
+                snapshots.recent().removeBelow(view.endOffsetOf(chain.list().floor(cleaned.baseOffset())));
+            }
             if (done && old.size() > 1) {
                 snapshots.removeMerged(
                         old.get(0).baseOffset(), old.get(old.size() - 1).baseOffset());
@@ -833,6 +838,7 @@ final class SegmentedLog implements PartitionLog {
     /** Runs a step of a repair. A failure takes the log offline, and recovery completes or undoes the step. */
     void repair(DiskAction step) {
         requireOnline();
+        snapshots.recent().clear(); // They may derive from damaged headers.
         try {
             step.run();
         } catch (IOException | InternalError e) {
@@ -1002,6 +1008,7 @@ final class SegmentedLog implements PartitionLog {
                 } else {
                     chain.active().seal();
                     snapshots.takeUnlessStored(endOffset, producers);
+                    snapshots.takeRecent(chain.active().size());
                     force();
                     LogLoader.writeEpochs(chain.disk(), chain.directory(), epochs);
                 }

@@ -71,6 +71,32 @@ public final class MappedTable implements Closeable {
         return table;
     }
 
+    /**
+     * Gives the file to a new table, which has the first entries and can grow. This one keeps those entries for its readers. The others are
+     * zeroed instead of truncated, because a reader may be about to touch their pages.
+     */
+    MappedTable truncated(int entries, int newEntriesMax) throws IOException {
+        long filled = (long) count * entryBytes;
+        count = entries;
+        MappedTable table = new MappedTable(disk, path, entryBytes, Math.max(newEntriesMax, entries), true);
+        if (entries == 0) {
+            disk.delete(path);
+            return table;
+        }
+        table.count = entries;
+        table.filledBytes = (long) entries * entryBytes;
+        try (DiskFile file = disk.open(path)) {
+            file.write(ByteBuffer.allocate(Math.toIntExact(filled - table.filledBytes)), table.filledBytes);
+        }
+        table.map();
+        return table;
+    }
+
+    /** Whether the file still has the bytes of all entries. */
+    boolean isWhole() throws IOException {
+        return count == 0 || (disk.exists(path) && disk.size(path) >= (long) count * entryBytes);
+    }
+
     private static boolean isZero(DiskFile file, long from, int bytes) throws IOException {
         return lastSet(read(file, from, bytes)) < 0;
     }

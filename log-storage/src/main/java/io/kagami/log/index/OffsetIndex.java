@@ -64,6 +64,16 @@ public final class OffsetIndex implements Closeable {
         return Search.firstAbove(table.count(), this::position, position) - 1;
     }
 
+    /** Gives the file to a new index that has the first entries. Both can read those, and only the new one grows. */
+    public OffsetIndex truncated(int entries, int bytesMax) throws IOException {
+        return new OffsetIndex(baseOffset, table.truncated(entries, Math.max(1, bytesMax / ENTRY_BYTES)));
+    }
+
+    /** Whether the file still has the bytes of all entries. */
+    public boolean isWhole() throws IOException {
+        return table.isWhole();
+    }
+
     /** Undoes {@link #close}. */
     public void remap() throws IOException {
         table.remap();

@@ -68,6 +68,16 @@ public final class TimeIndex implements Closeable {
         return Search.firstAbove(table.count(), this::timestamp, timestampMs) - 1;
     }
 
+    /** Gives the file to a new index that has the first entries. Both can read those, and only the new one grows. */
+    public TimeIndex truncated(int entries, int bytesMax) throws IOException {
+        return new TimeIndex(baseOffset, table.truncated(entries, Math.max(1, bytesMax / ENTRY_BYTES)));
+    }
+
+    /** Whether the file still has the bytes of all entries. */
+    public boolean isWhole() throws IOException {
+        return table.isWhole();
+    }
+
     /** Undoes {@link #close}. */
     public void remap() throws IOException {
         table.remap();

@@ -166,6 +166,37 @@ public final class AbortedTxnIndex implements Closeable {
         return (long) count() * ENTRY_BYTES;
     }
 
+    /** Gives the file to a new index that has the markers below the offset. It reads only the block where they end. */
+    AbortedTxnIndex truncated(long endOffset) throws IOException {
+        AbortedTxnIndex index = new AbortedTxnIndex(disk, path);
+        if (count() == 0) {
+            disk.delete(path);
+            return index;
+        }
+        int number = Math.min(blocks.ceiling(endOffset), blocks.count() - 1);
+        ByteBuffer last = readChecked(blocks.get(number));
+        int kept = 0;
+        while (kept < last.limit() && last.getLong(kept + LAST_OFFSET) < endOffset) {
+            kept += ENTRY_BYTES;
+        }
+        index.blocks = blocks.first(number);
+        index.publish(last.limit(kept));
+        index.unforced = true;
+        index.file = disk.open(path);
+        try {
+            index.file.truncate(index.sizeInBytes());
+        } catch (IOException | RuntimeException e) {
+            SegmentFiles.closeAll(e, index);
+            throw e;
+        }
+        return index;
+    }
+
+    /** Whether the file still has the bytes of all entries under its name. */
+    boolean isInPlace() throws IOException {
+        return count() == 0 || (disk.exists(path) && disk.size(path) >= sizeInBytes());
+    }
+
     /** Keeps the first entries. Only for an index that has no reader yet. */
     void truncateTo(int entries) throws IOException {
         if (entries > count()) {

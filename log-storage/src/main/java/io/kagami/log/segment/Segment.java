@@ -454,11 +454,8 @@ public final class Segment {
         return files.needsFlush();
     }
 
-    /**
-     * Cuts the file durably and drops the index files, which old readers keep mapped; the segment must then be loaded again. Readers
-     * of this object find less from now on.
-     */
-    public void cutTo(int bytes) throws IOException {
+    /** Truncates the file durably, but not the indexes. Readers of this object find less from now on, and a new one must take its place. */
+    void cutTo(int bytes) throws IOException {
         files.withLease(() -> {
             if (files.wasEvictedUnflushed()) {
                 files.force();
@@ -470,7 +467,31 @@ public final class Segment {
             log().truncate(bytes);
             log().force();
         });
-        deleteIndexes(disk, directory, baseOffset);
+    }
+
+    /**
+     * After {@link #cutTo}, opens the same files with the first index entries and the aborts below an offset. The caller holds a lease on this
+     * segment, gets one on the new one, and must {@link #restore} it.
+     */
+    Segment reopenWith(int offsetEntries, int timeEntries, long endOffset, SegmentSettings newSettings, long nowMs)
+            throws IOException {
+        DiskFile log = null;
+        OffsetIndex keptOffsets = null;
+        TimeIndex keptTimes = null;
+        try {
+            long madeMs = Math.min(nowMs, modifiedMs());
+            log = disk.open(path());
+            keptOffsets = offsets.truncated(offsetEntries, newSettings.indexBytesMax());
+            keptTimes = times.truncated(timeEntries, newSettings.indexBytesMax());
+            AbortedTxnIndex keptAborts = aborted.truncated(endOffset);
+            Segment segment = new Segment(
+                    disk, directory, baseOffset, newSettings, madeMs, log, keptOffsets, keptTimes, keptAborts);
+            segment.files.register();
+            return segment;
+        } catch (IOException | RuntimeException e) {
+            SegmentFiles.closeAll(e, keptTimes, keptOffsets, log);
+            throw e;
+        }
     }
 
     /** Takes the files off the directory; leases keep them readable. */
@@ -562,7 +583,7 @@ public final class Segment {
         return null;
     }
 
-    private boolean isAt(BatchScan scan, int timeEntry) {
+    boolean isAt(BatchScan scan, int timeEntry) {
         return scan != null
                 && scan.lastOffset() == times.offset(timeEntry)
                 && scan.maxTimestamp() == times.timestamp(timeEntry);

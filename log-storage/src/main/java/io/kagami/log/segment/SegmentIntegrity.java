@@ -63,7 +63,7 @@ public final class SegmentIntegrity {
     }
 
     /** The digest of the batches below a position, from what was written rather than from what the file has now. */
-    public Optional<HeaderDigest> digestBelow(int position) throws IOException {
+    Optional<HeaderDigest> digestBelow(int position) throws IOException {
         HeaderDigest tail = readDigest(position);
         return digest().map(all -> all.minus(tail)).filter(head -> head.bytes() == position);
     }
