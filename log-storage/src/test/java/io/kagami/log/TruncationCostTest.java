@@ -91,7 +91,7 @@ class TruncationCostTest {
     private void append(int bytes) {
         for (int appended = 0; appended < bytes; ) {
             epoch += random.nextInt(500) == 0 ? 1 : 0;
-            long timestampMs = 1_000 + batches.size() + random.nextInt(40);
+            long timestampMs = 1_000L + batches.size() + random.nextInt(40);
             TestBatches.Builder next = batch().offset(log().view().endOffset())
                     .epoch(epoch)
                     .timestamps(timestampMs, timestampMs)

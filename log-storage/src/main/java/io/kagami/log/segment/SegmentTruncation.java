@@ -83,7 +83,7 @@ public final class SegmentTruncation {
         BatchScan tail = new BatchScan(old::read, from, bytes, window);
         while (tail.next()) {
             boolean later = tail.maxTimestamp() > latest.timestampMs();
-            boolean fits = tail.position() == from && entry >= 0
+            boolean fits = (tail.position() == from && entry >= 0)
                     ? tail.lastOffset() == offsets.offset(entry) && !later
                     : tail.position() - from <= settings.indexIntervalBytes();
             if (!fits || tail.baseOffset() < end) {
