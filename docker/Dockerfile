@@ -12,7 +12,8 @@ RUN command -v curl || (apt-get update && apt-get install -y --no-install-recomm
 # A new volume takes the owner of its mount point, so the data directories of Kafka's images exist too.
 # Group 0 is for platforms that assign a user ID.
 RUN useradd --uid 10001 --create-home kagami \
-    && install -d -o kagami -g 0 -m 775 /data /var/lib/kafka /var/lib/kafka/data /bitnami /bitnami/kafka /bitnami/kafka/data \
+    && install -d -o kagami -g 0 -m 775 /var/lib/kafka /bitnami /bitnami/kafka \
+    && install -d -o kagami -g 0 -m 770 /data /var/lib/kafka/data /bitnami/kafka/data \
     && install -d -o kagami -g 0 -m 1777 /tmp/kafka-logs /tmp/kraft-combined-logs
 COPY --from=build /src/cli/target/kagami /opt/kagami
 COPY docker/kagami.properties /etc/kagami/kagami.properties

@@ -127,6 +127,7 @@ public final class FileLogDirectory implements LogDirectory {
         try {
             disk.createDirectory(directory);
             taken = DirectoryLock.take(directory);
+            disk.closeToOthers(directory);
             prepared = new FileLogDirectory(disk, directory, clock, taken);
             return prepared;
         } catch (IOException e) {

@@ -5,6 +5,7 @@ import io.kagami.broker.metadata.ClusterReader;
 import io.kagami.broker.storage.disk.ReserveFile;
 import io.kagami.broker.tools.adopt.Adoption;
 import io.kagami.log.LogDirectories;
+import io.kagami.log.disk.FileAccess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +23,7 @@ public final class MetadataDirectory {
         ReserveFile.releaseForStart(config.logDirs(), config.metadataDir());
         config.logDirs().forEach(Adoption::refuseUnfinished);
         Adoption.refuseKafkaMetadata(config);
+        FileAccess.closeDirectory(config.metadataDir());
         return lostBesideLogs(config);
     }
 

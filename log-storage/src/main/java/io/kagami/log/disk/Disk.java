@@ -45,6 +45,9 @@ public interface Disk {
     /** Creates the directory and absent parents. */
     void createDirectory(Path directory) throws IOException;
 
+    /** See {@link FileAccess#closeDirectory}. */
+    default void closeToOthers(Path directory) throws IOException {}
+
     /** Atomic; replaces a file at the target. */
     void rename(Path from, Path to) throws IOException;
 

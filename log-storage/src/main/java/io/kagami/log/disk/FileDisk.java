@@ -174,6 +174,11 @@ public final class FileDisk implements Disk {
     }
 
     @Override
+    public void closeToOthers(Path directory) {
+        FileAccess.closeDirectory(directory);
+    }
+
+    @Override
     public void rename(Path from, Path to) throws IOException {
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
     }

@@ -70,6 +70,11 @@ public final class WatchedDisk implements Disk {
     }
 
     @Override
+    public void closeToOthers(Path directory) throws IOException {
+        run("chmod", directory, () -> disk.closeToOthers(directory));
+    }
+
+    @Override
     public void rename(Path from, Path to) throws IOException {
         run("rename", from, () -> disk.rename(from, to));
     }

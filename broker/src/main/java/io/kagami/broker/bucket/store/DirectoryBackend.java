@@ -2,6 +2,7 @@ package io.kagami.broker.bucket.store;
 
 import io.kagami.broker.bucket.store.BucketException.Kind;
 import io.kagami.broker.bucket.store.ObjectStore.Entry;
+import io.kagami.log.disk.FileAccess;
 import io.kagami.protocol.platform.Platform;
 import java.io.IOException;
 import java.io.InputStream;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -40,6 +42,8 @@ final class DirectoryBackend implements Backend {
 
     private final Path root;
     private final int namesMax;
+    /** The root's entries that this process has closed to other users. The root itself belongs to the operator. */
+    private final Set<Path> closed = ConcurrentHashMap.newKeySet();
 
     DirectoryBackend(Path root) {
         this(root, 100_000);
@@ -56,6 +60,11 @@ final class DirectoryBackend implements Backend {
         Path file = root.resolve(key);
         Path upload = root.resolve(UPLOADS).resolve(Platform.current().randomUuid() + ".tmp");
         create(upload.getParent());
+        Path top = root.resolve(root.relativize(file).getName(0));
+        if (closed.add(top)) {
+            FileAccess.closeEntry(top);
+            FileAccess.closeEntry(upload.getParent());
+        }
         try {
             try (FileChannel channel =
                     FileChannel.open(upload, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {

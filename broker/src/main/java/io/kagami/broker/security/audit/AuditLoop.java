@@ -1,5 +1,6 @@
 package io.kagami.broker.security.audit;
 
+import io.kagami.log.disk.FileAccess;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +43,12 @@ public final class AuditLoop implements AutoCloseable {
     AuditLoop(Path file, long fileBytesMax) {
         this.file = file;
         this.fileBytesMax = fileBytesMax;
+        thread.execute(() ->
+                IntStream.rangeClosed(0, OLD_FILES).mapToObj(this::fileOfAge).forEach(FileAccess::closeEntry));
+    }
+
+    private Path fileOfAge(int age) {
+        return age == 0 ? file : file.resolveSibling(file.getFileName() + "." + age);
     }
 
     /** Completes when the operating system has the lines, or after a second. */
@@ -83,12 +91,9 @@ public final class AuditLoop implements AutoCloseable {
 
     private void rotate() throws IOException {
         for (int age = OLD_FILES - 1; age >= 0; age--) {
-            Path older = age == 0 ? file : file.resolveSibling(file.getFileName() + "." + age);
+            Path older = fileOfAge(age);
             if (Files.exists(older)) {
-                Files.move(
-                        older,
-                        file.resolveSibling(file.getFileName() + "." + (age + 1)),
-                        StandardCopyOption.REPLACE_EXISTING);
+                Files.move(older, fileOfAge(age + 1), StandardCopyOption.REPLACE_EXISTING);
             }
         }
     }

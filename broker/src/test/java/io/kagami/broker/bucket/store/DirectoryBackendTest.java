@@ -17,6 +17,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -44,6 +45,18 @@ class DirectoryBackendTest {
         root = Files.createDirectory(dir.resolve("root"));
         store = new BoundedStore(new DirectoryBackend(root, 3), PATIENT);
         store.put("c/1", List.of(UTF_8.encode("one")));
+    }
+
+    @Test
+    void aWriteClosesTheOlderObjectsOfItsClusterToOtherUsersButNotTheRoot() throws IOException {
+        Path older = Files.createDirectory(root.resolve("older"));
+        Files.setPosixFilePermissions(older, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwxr-xr-x"));
+
+        store.put("older/points/1", List.of(UTF_8.encode("one")));
+
+        assertThat(Files.getPosixFilePermissions(older)).isEqualTo(PosixFilePermissions.fromString("rwxr-x---"));
+        assertThat(Files.getPosixFilePermissions(root)).isEqualTo(PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 
     @AfterEach
