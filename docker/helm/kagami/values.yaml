@@ -52,9 +52,7 @@ recovery:
 serviceAccountAnnotations: {}
 
 # Broker configs. They are stored in a ConfigMap, so refer to a secret as ${env:NAME} or ${directory:DIR:FILE}.
-config:
-  default.replication.factor: 3
-  min.insync.replicas: 2
+config: {}
 
 # A Job applies these mirrors after each installation, upgrade and rollback.
 mirrors:

@@ -24,6 +24,7 @@ import io.kagami.broker.core.group.GroupKey;
 import io.kagami.broker.core.group.GroupSettings;
 import io.kagami.broker.core.group.MigrationPolicy;
 import io.kagami.broker.core.group.assign.Assignor;
+import io.kagami.broker.metadata.core.ReplicationPolicy;
 import io.kagami.protocol.config.ConfigText;
 import io.kagami.protocol.config.PropertiesFile;
 import io.kagami.protocol.platform.Platform;
@@ -128,6 +129,10 @@ public final class BrokerConfigReader {
         return normalized;
     }
 
+    private boolean isSet(BrokerKey key) {
+        return entries.containsKey(key.key());
+    }
+
     private BrokerConfig read() {
         List<Path> logDirs = logDirs();
         ListenerReader addresses = new ListenerReader(
@@ -136,7 +141,7 @@ public final class BrokerConfigReader {
                 this::fault,
                 warnings::add);
         List<Listener> listeners = running == null ? addresses.listeners() : running.listeners();
-        ClusterConfigReader cluster = new ClusterConfigReader(this::text, this::fault, warnings::add);
+        ClusterConfigReader cluster = new ClusterConfigReader(this::text, this::isSet, this::fault, warnings::add);
         Map<String, String> topicDefaults = new HashMap<>();
         for (TopicKey key : TopicKey.values()) {
             ServerFile.Entry entry = entries.get(key.brokerKey());
@@ -155,7 +160,10 @@ public final class BrokerConfigReader {
                 integer(BrokerKey.RECOVERY_THREADS),
                 running == null ? metadataDir(logDirs) : running.metadataDir(),
                 integer(BrokerKey.NUM_PARTITIONS),
-                (short) integer(BrokerKey.REPLICATION_FACTOR),
+                (short)
+                        (isSet(BrokerKey.REPLICATION_FACTOR)
+                                ? integer(BrokerKey.REPLICATION_FACTOR)
+                                : ReplicationPolicy.UNSET),
                 Boolean.parseBoolean(text(BrokerKey.AUTO_CREATE)),
                 Boolean.parseBoolean(text(BrokerKey.DELETE_TOPICS)),
                 requestBytes(),

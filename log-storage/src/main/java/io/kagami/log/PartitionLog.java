@@ -270,6 +270,11 @@ public interface PartitionLog {
         return Optional.empty();
     }
 
+    /** Whether all records below the offset are known to be on disk. Any thread. */
+    default boolean isFlushedBelow(long offset) {
+        return false;
+    }
+
     /** Whether {@code flush.messages} wants what was appended on disk before it is answered. */
     boolean flushDue();
 

@@ -917,6 +917,11 @@ final class SegmentedLog implements PartitionLog {
     }
 
     @Override
+    public boolean isFlushedBelow(long offset) {
+        return recovery.point() >= offset;
+    }
+
+    @Override
     public boolean flushDue() {
         return endOffset - recovery.point() >= options.flush().messages();
     }

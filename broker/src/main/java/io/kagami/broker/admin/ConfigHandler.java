@@ -168,7 +168,8 @@ final class ConfigHandler {
         }
         DescribeConfigsResult result = new DescribeConfigsResult();
         Map<String, String> overrides = TopicConfigs.printed(topic.configs());
-        TopicDefaults defaults = TopicDefaults.of(cluster, options);
+        TopicDefaults defaults =
+                TopicDefaults.of(cluster, options, topic.partition(0).replicationFactor());
         for (String key : TopicConfigs.names(overrides)) {
             if (wanted == null || wanted.contains(key)) {
                 result.configs().add(describeTopicKey(key, overrides, defaults, synonyms, docs));

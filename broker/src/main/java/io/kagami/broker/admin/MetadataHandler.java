@@ -217,7 +217,7 @@ final class MetadataHandler {
     }
 
     private void create(String name) {
-        if (OwnTopics.contains(name)) {
+        if (OwnTopics.contains(name) || (options.countsBrokers() && cluster.awaitsFounders())) {
             return;
         }
         cluster.createTopic(

@@ -4,6 +4,7 @@ import io.kagami.broker.api.BrokerSetting;
 import io.kagami.broker.config.ConfigContext;
 import io.kagami.broker.config.DynamicConfigValidator;
 import io.kagami.broker.config.TopicConfigs;
+import io.kagami.broker.metadata.core.ReplicationPolicy;
 import io.kagami.broker.network.api.HostPort;
 import io.kagami.broker.partition.shard.CoordinatorTopic;
 import java.util.HashMap;
@@ -17,7 +18,7 @@ import java.util.function.Function;
  * @param autoCreateTopics {@code auto.create.topics.enable}
  * @param deleteTopics {@code delete.topic.enable}
  * @param numPartitions partitions of a topic that is created without a count
- * @param defaultReplicationFactor replicas of a topic that is created without a count
+ * @param defaultReplicationFactor replicas of a topic that is created without a count, or {@link ReplicationPolicy#UNSET}
  * @param topicDefaults topic-level keys that the broker's file sets; the rest has Kafka's defaults
  * @param brokerConfigs the broker's own settings as DescribeConfigs shows them; no secrets
  * @param changes judges settings that are to be changed while the broker runs
@@ -45,10 +46,15 @@ public record MetadataOptions(
         if (numPartitions < 1) {
             throw new IllegalArgumentException("num.partitions must be at least 1, not " + numPartitions);
         }
-        if (defaultReplicationFactor < 1) {
+        if (defaultReplicationFactor < ReplicationPolicy.UNSET) {
             throw new IllegalArgumentException(
                     "default.replication.factor must be at least 1, not " + defaultReplicationFactor);
         }
+    }
+
+    /** Whether the default replication factor follows the number of brokers. */
+    boolean countsBrokers() {
+        return defaultReplicationFactor == ReplicationPolicy.UNSET;
     }
 
     /** Also those keys of Kafka that the file does not have; topics show them. */

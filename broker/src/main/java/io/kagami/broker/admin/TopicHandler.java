@@ -115,6 +115,7 @@ final class TopicHandler {
         Optional<Refusal> refusal = ClusterRules.checkNewName(cluster.image(), name)
                 .or(() -> badConfigs(topic, configs))
                 .or(() -> counts(topic))
+                .or(() -> founding(topic))
                 .or(() -> OwnTopics.refusal(name, configs))
                 .or(() -> topic.assignments().isEmpty() ? rules().checkFactor(factor(topic)) : Optional.empty())
                 .or(() -> noRoom);
@@ -188,6 +189,16 @@ final class TopicHandler {
         return Optional.empty();
     }
 
+    /** Admin clients repeat a request after NOT_CONTROLLER. */
+    private Optional<Refusal> founding(CreatableTopic topic) {
+        boolean byDefault = topic.assignments().isEmpty() && topic.replicationFactor() == DEFAULT;
+        return byDefault && options.countsBrokers() && cluster.awaitsFounders()
+                ? refuse(
+                        Errors.NOT_CONTROLLER,
+                        "Not all voters of the new cluster have registered yet. Start them, or give a replication factor.")
+                : Optional.empty();
+    }
+
     private Optional<Refusal> assignment(CreatableTopic topic) {
         if (topic.replicationFactor() != DEFAULT) {
             return refuse(
@@ -236,7 +247,7 @@ final class TopicHandler {
     }
 
     private CreatableTopicResult created(CreatableTopic topic, Uuid id, Map<String, String> configs) {
-        TopicDefaults defaults = TopicDefaults.of(cluster, options);
+        TopicDefaults defaults = TopicDefaults.of(cluster, options, factor(topic));
         List<CreatableTopicConfigs> shown = TopicConfigs.names(configs).stream()
                 .map(key -> new CreatableTopicConfigs()
                         .setName(key)

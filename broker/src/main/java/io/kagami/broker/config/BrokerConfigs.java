@@ -7,6 +7,7 @@ import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.MetadataErrors;
 import io.kagami.broker.metadata.core.ConfigRecord.BrokerConfigChanged;
 import io.kagami.broker.metadata.core.Refusal;
+import io.kagami.broker.metadata.core.ReplicationPolicy;
 import io.kagami.protocol.status.FrozenMark;
 import java.util.HashMap;
 import java.util.List;
@@ -102,6 +103,12 @@ public final class BrokerConfigs {
                 factUnlessSet(all, BrokerKey.PROCESS_ROLES, BrokerKey.PROCESS_ROLES.defaultValue());
                 factUnlessSet(all, BrokerKey.OFFSETS_REPLICAS, "1");
                 factUnlessSet(all, BrokerKey.TRANSACTION_REPLICAS, "1");
+            }
+            int replicas = cluster.image().defaultReplicationFactor(ReplicationPolicy.UNSET);
+            factUnlessSet(all, BrokerKey.REPLICATION_FACTOR, Integer.toString(replicas));
+            int defaultMinIsr = cluster.image().defaultMinIsr(replicas);
+            if (defaultMinIsr > 1 && values.changed(BrokerKey.MIN_IN_SYNC.key()).isEmpty()) {
+                factUnlessSet(all, BrokerKey.MIN_IN_SYNC, Integer.toString(defaultMinIsr));
             }
         }
         DescribeConfigsResult result = new DescribeConfigsResult();

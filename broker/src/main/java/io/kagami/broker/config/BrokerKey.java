@@ -344,10 +344,10 @@ public enum BrokerKey {
     NUM_PARTITIONS("num.partitions", "1", ints(1, 100_000), Update.READ_ONLY, "Default partition count of new topics."),
     REPLICATION_FACTOR(
             "default.replication.factor",
-            "1",
+            "3",
             ints(1, 32_767),
             Update.READ_ONLY,
-            "Default replication factor of new topics."),
+            "Replication factor of new topics, including mirror topics. Unless it is set, it is capped at the number of brokers."),
     AUTO_CREATE(
             "auto.create.topics.enable",
             "true",
@@ -391,6 +391,12 @@ public enum BrokerKey {
     INDEX_BYTES(TopicKey.SEGMENT_INDEX_BYTES, ints(12)),
     FLUSH_MESSAGES(TopicKey.FLUSH_MESSAGES),
     FLUSH_MS(TopicKey.FLUSH_MS),
+    FLUSH_UNREPLICATED(
+            "log.flush.unreplicated.enable",
+            "true",
+            bool(),
+            Update.READ_ONLY,
+            "Flushes a write with acks=all, an offset commit or a transaction before its response, if no other replica has it."),
     CLEANUP_POLICY(TopicKey.CLEANUP_POLICY),
     RETENTION_HOURS(
             "log.retention.hours",

@@ -3,6 +3,7 @@ package io.kagami.broker.config;
 import io.kagami.broker.BrokerConfig.HostPort;
 import io.kagami.broker.BrokerConfig.Listener;
 import io.kagami.broker.ConfigFault;
+import io.kagami.broker.metadata.core.ReplicationPolicy;
 import io.kagami.raft.RaftConfig;
 import java.net.InetAddress;
 import java.net.SocketException;
@@ -17,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -36,6 +38,7 @@ public final class ClusterConfigReader {
             String interBrokerListener) {}
 
     private final Function<BrokerKey, String> text;
+    private final Predicate<BrokerKey> isSet;
     private final BiFunction<BrokerKey, String, ConfigFault> fault;
     private final Consumer<String> warnings;
     private final boolean broker;
@@ -43,9 +46,11 @@ public final class ClusterConfigReader {
 
     public ClusterConfigReader(
             Function<BrokerKey, String> text,
+            Predicate<BrokerKey> isSet,
             BiFunction<BrokerKey, String, ConfigFault> fault,
             Consumer<String> warnings) {
         this.text = text;
+        this.isSet = isSet;
         this.fault = fault;
         this.warnings = warnings;
         String roles = text.apply(BrokerKey.PROCESS_ROLES);
@@ -55,7 +60,10 @@ public final class ClusterConfigReader {
 
     static ClusterConfig defaults(List<Listener> listeners) {
         ClusterConfigReader reader = new ClusterConfigReader(
-                BrokerKey::defaultValue, (key, sentence) -> new ConfigFault(key.key() + ": " + sentence), unused -> {});
+                BrokerKey::defaultValue,
+                key -> false,
+                (key, sentence) -> new ConfigFault(key.key() + ": " + sentence),
+                unused -> {});
         return reader.build(new Membership(Map.of(), List.of(), null, "", defaultInterBrokerListener(listeners)));
     }
 
@@ -346,7 +354,7 @@ public final class ClusterConfigReader {
                 integer(BrokerKey.OFFSETS_REPLICAS),
                 integer(BrokerKey.TRANSACTION_REPLICAS),
                 integer(BrokerKey.MIRROR_STATE_REPLICAS),
-                integer(BrokerKey.MIN_IN_SYNC),
+                isSet.test(BrokerKey.MIN_IN_SYNC) ? integer(BrokerKey.MIN_IN_SYNC) : ReplicationPolicy.UNSET,
                 bool(BrokerKey.UNCLEAN_ELECTION),
                 new RaftConfig.Timeouts(
                         integer(BrokerKey.QUORUM_ELECTION_TIMEOUT),

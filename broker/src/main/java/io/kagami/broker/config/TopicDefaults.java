@@ -44,6 +44,15 @@ public final class TopicDefaults {
         return new TopicDefaults(cluster.image(), BrokerValues.of(cluster, context), context.topicDefaults());
     }
 
+    /** For a topic with so many replicas, on which an unset minimum ISR depends. */
+    public static TopicDefaults of(Cluster cluster, ConfigContext context, int replicationFactor) {
+        TopicDefaults defaults = of(cluster, context);
+        defaults.values.putIfAbsent(
+                TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG,
+                Integer.toString(cluster.image().defaultMinIsr(replicationFactor)));
+        return defaults;
+    }
+
     /** The value that holds for a topic with these overrides. */
     public String value(String key, Map<String, String> overrides) {
         return TopicConfigs.value(key, overrides, values);
@@ -74,7 +83,9 @@ public final class TopicDefaults {
         }
         DescribeConfigsSynonym derived = DERIVED.get(key);
         if (derived == null) {
-            all.add(BrokerValues.value(brokerKey, TopicConfigs.defaultValue(key), ConfigSource.DEFAULT_CONFIG));
+            boolean followsReplicas = all.isEmpty() && key.equals(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG);
+            String fallback = followsReplicas ? value(key, Map.of()) : TopicConfigs.defaultValue(key);
+            all.add(BrokerValues.value(brokerKey, fallback, ConfigSource.DEFAULT_CONFIG));
         } else if (!all.isEmpty()) {
             all.add(derived.duplicate());
         }

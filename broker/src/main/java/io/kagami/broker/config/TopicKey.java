@@ -174,7 +174,7 @@ public enum TopicKey {
             "min.insync.replicas",
             "1",
             ints(1),
-            "Minimum ISR size for writes with acks=all and for the high watermark to advance, capped at the replication factor."),
+            "Minimum ISR size for writes with acks=all and for the high watermark to advance, capped at the replication factor. Unless it is set, it is 2 with three or more replicas."),
     LEADER_REPLICATION_THROTTLED_REPLICAS(
             "leader.replication.throttled.replicas",
             null,

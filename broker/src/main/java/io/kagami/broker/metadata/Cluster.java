@@ -48,6 +48,9 @@ public interface Cluster extends AutoCloseable {
     CompletionStage<ClusterImage> createTopic(
             String name, int partitions, Map<String, String> configs, Placement placement);
 
+    /** Whether a voter of this new cluster has yet to register, so that the number of brokers is not final. */
+    boolean awaitsFounders();
+
     /**
      * Creates the topic of a coordinator with as many replicas as are wanted and possible; the controller adds the others when brokers join.
      * Refused with COORDINATOR_NOT_AVAILABLE while the founders of a new cluster are still registering.

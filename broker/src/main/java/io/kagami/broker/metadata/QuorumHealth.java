@@ -98,9 +98,9 @@ public record QuorumHealth(int voters, SortedSet<Integer> replacing, SortedSet<I
         return conditions;
     }
 
-    /** As {@link #troubles}, and also whether a cluster has too few voters to survive the loss of any one node. */
-    public List<Notice> failoverRisks(Brokers brokers) {
-        if (unavailable() == 0 && failuresTolerated() == 0 && brokers.nodes().size() > 1) {
+    /** As {@link #troubles}, and also whether there are too few voters to survive the loss of any one node. */
+    public List<Notice> failoverRisks() {
+        if (unavailable() == 0 && failuresTolerated() == 0) {
             return List.of(StatusCode.TOO_FEW_VOTERS.of(voters));
         }
         return conditions();

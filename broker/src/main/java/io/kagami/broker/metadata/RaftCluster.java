@@ -393,13 +393,23 @@ public final class RaftCluster implements Cluster {
                         name, Platform.current().randomUuid(), epochs, configs, null, Uuid.ZERO_UUID, replicas));
     }
 
+    /** Internal topics wait for all voters, so they tell a new cluster from one that has unregistered a voter. */
+    @Override
+    public boolean awaitsFounders() {
+        return hasUnregisteredVoter() && image().topics().keySet().stream().noneMatch(OwnTopics::contains);
+    }
+
+    private boolean hasUnregisteredVoter() {
+        return !image().brokers().nodes().isEmpty()
+                && quorum().voters().stream()
+                        .anyMatch(voter ->
+                                image().brokers().node(voter.node().id()).isEmpty());
+    }
+
     @Override
     public CompletionStage<ClusterImage> createInternalTopic(
             String name, int partitions, Map<String, String> configs, int replicationFactor) {
-        if (!image().brokers().nodes().isEmpty()
-                && quorum().voters().stream()
-                        .anyMatch(voter ->
-                                image().brokers().node(voter.node().id()).isEmpty())) {
+        if (hasUnregisteredVoter()) {
             return CompletableFuture.failedFuture(new Refused(
                     Errors.COORDINATOR_NOT_AVAILABLE.code(), "Not all voters of the new cluster have registered yet."));
         }

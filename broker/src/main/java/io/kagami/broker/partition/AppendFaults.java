@@ -1,6 +1,5 @@
 package io.kagami.broker.partition;
 
-import io.kagami.log.Appended;
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.ProducerFault;
 import java.util.concurrent.CompletableFuture;
@@ -17,7 +16,7 @@ final class AppendFaults {
     private AppendFaults() {}
 
     /** Clients know storage trouble by Kafka's exception. */
-    static CompletableFuture<Appended> translate(CompletableFuture<Appended> result) {
+    static <T> CompletableFuture<T> translate(CompletableFuture<T> result) {
         return result.exceptionally(failure -> {
             if (failure instanceof StorageFault) {
                 throw new KafkaStorageException(failure.getMessage(), failure);

@@ -12,10 +12,12 @@ import java.util.function.LongSupplier;
  * @param nowMs a monotonic clock that stands still while the process is paused
  * @param checkpoint the watermarks that the previous run stored
  * @param checkpointDue set after a replica's log, mode or watermarks have changed
+ * @param flushesUnreplicated whether a write that no other replica has is committed only when it is flushed
  */
 public record LocalNode(
         int id,
         LongSupplier nowMs,
         Map<PartitionId, Watermarks> checkpoint,
         DirectoryEvidence evidence,
-        AtomicBoolean checkpointDue) {}
+        AtomicBoolean checkpointDue,
+        boolean flushesUnreplicated) {}

@@ -69,6 +69,7 @@ final class LocalPartition implements Replica {
     private final SpaceGate space;
     private final MirrorWrites mirrorWrites;
     private final RecordRemover remover;
+    private final boolean flushesUnreplicated;
     private final ReplicaBackup backup = new ReplicaBackup(this);
     private volatile PartitionLog log;
     /** Who may append when the log can be used. */
@@ -119,6 +120,7 @@ final class LocalPartition implements Replica {
         this.space = space;
         this.mirrorWrites = new MirrorWrites(this, space);
         this.remover = new RecordRemover(this, holds);
+        this.flushesUnreplicated = node.flushesUnreplicated();
         this.log = log;
         this.mode = mode;
         this.offline = log == null || log.offline();
@@ -222,7 +224,20 @@ final class LocalPartition implements Replica {
 
     @Override
     public CompletionStage<Void> committed(int tenure, long endOffset, long timeoutMs) {
-        return backup.acknowledged(role.committed(tenure, endOffset, timeoutMs));
+        CompletionStage<Void> replicated = role.committed(tenure, endOffset, timeoutMs);
+        // The source still has the records of a mirror partition.
+        return backup.acknowledged(
+                flushesUnreplicated && !isReadOnly()
+                        ? replicated.thenCompose(done -> flushedIfUnreplicated(endOffset))
+                        : replicated);
+    }
+
+    /** It follows the commit, because the ISR can shrink while a write waits. */
+    private CompletionStage<Void> flushedIfUnreplicated(long endOffset) {
+        if (role.image().isr().size() > 1 || log == null || log.isFlushedBelow(endOffset)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return AppendFaults.translate(flushed());
     }
 
     @Override
@@ -443,7 +458,7 @@ final class LocalPartition implements Replica {
         return AppendFaults.translate(result);
     }
 
-    /** On the loop: completes there when all that was appended so far is on disk; the loop does not wait for it. */
+    /** Completes on the loop when all that was appended so far is on disk; the loop does not wait for it. */
     CompletableFuture<Void> flushed() {
         CompletableFuture<Void> done = new CompletableFuture<>();
         PartitionLog forced = log;

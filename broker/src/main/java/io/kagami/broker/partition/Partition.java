@@ -82,7 +82,8 @@ public interface Partition {
     boolean underMinIsr();
 
     /**
-     * Completes, on any thread, when the high watermark has reached the offset; at once with one replica. After a failure the records may
+     * Completes, on any thread, when the high watermark has reached the offset. If no other replica has the records of a writable partition,
+     * it also waits for their flush, unless {@code log.flush.unreplicated.enable} is off. After a failure the records may
      * still be committed later. Fails with NotLeaderOrFollowerException when the tenure has ended, NotEnoughReplicasAfterAppendException when
      * the ISR is below its minimum, KafkaStorageException, or TimeoutException.
      *

@@ -1,6 +1,7 @@
 package io.kagami.broker.server;
 
 import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.config.BrokerKey;
 import io.kagami.broker.config.ClusterConfig;
 import io.kagami.broker.metadata.RaftCluster;
 import io.kagami.broker.metadata.core.PartitionId;
@@ -45,6 +46,7 @@ public final class ClusterMember implements AutoCloseable {
     private final ReplicationThrottle leaderThrottle;
     private final ReplicationThrottle followerThrottle;
     private final boolean servesConsumers;
+    private final boolean flushesUnreplicated;
     private final AtomicBoolean checkpointDue = new AtomicBoolean(true);
     private long checkpointIndex;
     private long brokerEpoch;
@@ -67,6 +69,7 @@ public final class ClusterMember implements AutoCloseable {
         this.nowMs = nowMs;
         this.servesConsumers =
                 config.rackAwareReplicaSelector() && config.cluster().rack() != null;
+        this.flushesUnreplicated = Boolean.parseBoolean(BrokerKey.FLUSH_UNREPLICATED.valueIn(config));
         this.files = new ReplicationFiles(config.metadataDir());
         this.leaderThrottle = new ReplicationThrottle(
                 "leader.replication.throttled.replicas", config.nodeId(), cluster::image, nowMs);
@@ -106,7 +109,7 @@ public final class ClusterMember implements AutoCloseable {
     }
 
     public LocalNode localNode(DirectoryEvidence evidence) {
-        return new LocalNode(cluster.nodeId(), nowMs, watermarksAtStart, evidence, checkpointDue);
+        return new LocalNode(cluster.nodeId(), nowMs, watermarksAtStart, evidence, checkpointDue, flushesUnreplicated);
     }
 
     /** The id of the log's topic, if the node had a replica of that topic when it last ran, and not only of an earlier one with the same name. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.BrokerConfigReader;
 import io.kagami.broker.ConfigFault;
+import io.kagami.broker.metadata.core.ReplicationPolicy;
 import io.kagami.raft.RaftConfig;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +53,7 @@ class ClusterConfigTest {
                         3,
                         3,
                         3,
-                        1,
+                        ReplicationPolicy.UNSET,
                         false));
         assertThat(config.warnings()).isEmpty();
     }

@@ -152,12 +152,12 @@ class VoterReplacementTest {
         assertThat(restored.quorum().voter()).isFalse();
         assertThat(health().failuresTolerated()).isZero();
         assertThat(health().troubles()).hasSize(1);
-        assertThat(health().failoverRisks(nodes.get(1).image().brokers())).hasSize(1);
+        assertThat(health().failoverRisks()).hasSize(1);
 
         register(restored);
 
         await(() -> restored.quorum().voter() && health().failuresTolerated() == 1 && health().unavailable() == 0);
-        assertThat(health().failoverRisks(nodes.get(1).image().brokers())).isEmpty();
+        assertThat(health().failoverRisks()).isEmpty();
         assertThat(fatal).isEmpty();
     }
 }

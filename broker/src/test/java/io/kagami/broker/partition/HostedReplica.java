@@ -49,7 +49,7 @@ final class HostedReplica implements AutoCloseable {
                 loops,
                 (topic, overrides) -> options,
                 Map::of,
-                new LocalNode(1, () -> 0, Map.of(), DirectoryEvidence.NONE, new AtomicBoolean()));
+                new LocalNode(1, () -> 0, Map.of(), DirectoryEvidence.NONE, new AtomicBoolean(), false));
         apply(new MirrorRecord.MirrorCreated("m", Map.of("failover.consistent", "true")));
         apply(new TopicRecord.TopicCreated(
                 "t",

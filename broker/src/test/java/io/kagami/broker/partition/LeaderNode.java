@@ -45,7 +45,7 @@ public final class LeaderNode implements AutoCloseable {
                 loops,
                 (topic, overrides) -> LogOptions.DEFAULT,
                 Map::of,
-                new LocalNode(1, nowMs::get, Map.of(), DirectoryEvidence.NONE, checkpointDue));
+                new LocalNode(1, nowMs::get, Map.of(), DirectoryEvidence.NONE, checkpointDue, false));
         assertThat(cluster.apply(new TopicCreated(
                         "t",
                         TOPIC,

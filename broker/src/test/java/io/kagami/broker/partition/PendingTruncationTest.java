@@ -31,8 +31,8 @@ class PendingTruncationTest {
     @ParameterizedTest
     @CsvSource({"false, false, false", "false, true, true", "true, false, true", "true, true, true"})
     void aChangedOrRestartedLogIsReportedOnlyAfterANewStamp(boolean restarts, boolean changed, boolean waits) {
-        PendingTruncation truncation =
-                new PendingTruncation(new LocalNode(1, () -> 0, Map.of(), evidence, new AtomicBoolean()), () -> {});
+        PendingTruncation truncation = new PendingTruncation(
+                new LocalNode(1, () -> 0, Map.of(), evidence, new AtomicBoolean(), false), () -> {});
 
         truncation.applied(
                 new Pending(restarts ? Truncation.restartAt(0) : new Truncation(5, 1), 7),

@@ -73,7 +73,7 @@ class PrefixRebuildTest {
                 loops,
                 (topic, overrides) -> LogOptions.DEFAULT,
                 Map::of,
-                new LocalNode(1, () -> 0, Map.of(), DirectoryEvidence.NONE, new AtomicBoolean()));
+                new LocalNode(1, () -> 0, Map.of(), DirectoryEvidence.NONE, new AtomicBoolean(), false));
         table.readEvictedFrom((id, head) -> (RemoteLog) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {RemoteLog.class}, (self, method, arguments) -> {
                     if (!download.isDone()) {

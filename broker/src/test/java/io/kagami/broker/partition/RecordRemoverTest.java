@@ -125,7 +125,7 @@ class RecordRemoverTest {
                 loops,
                 (topic, overrides) -> OPTIONS,
                 Map::of,
-                new LocalNode(1, () -> 0, Map.of(), DirectoryEvidence.NONE, new AtomicBoolean()));
+                new LocalNode(1, () -> 0, Map.of(), DirectoryEvidence.NONE, new AtomicBoolean(), false));
         cluster.apply(new MirrorRecord.MirrorCreated("m", Map.of("failover.consistent", "true")));
         apply(new TopicRecord.TopicCreated(
                 "t", TOPIC, List.of(0), Map.of(), mirror, TOPIC, List.of(List.of(replicas))));

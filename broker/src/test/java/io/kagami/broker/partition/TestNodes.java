@@ -20,7 +20,7 @@ import java.util.function.Function;
 public final class TestNodes {
     /** Hosts every partition that has no assignment. */
     public static final LocalNode UNREGISTERED =
-            new LocalNode(-1, () -> 0, Map.of(), DirectoryEvidence.NONE, new AtomicBoolean());
+            new LocalNode(-1, () -> 0, Map.of(), DirectoryEvidence.NONE, new AtomicBoolean(), false);
 
     public static final TxnOptions TRANSACTIONS = new TxnOptions(new TxnTopic(50, 3), TxnLimits.DEFAULT);
 

@@ -68,8 +68,6 @@ final class KagamiChild implements AutoCloseable {
                     .collect(Collectors.joining(","));
             lines.add("controller.listener.names=CONTROLLER");
             lines.add("controller.quorum.voters=" + voters);
-            lines.add("default.replication.factor=" + cluster.size());
-            lines.add("min.insync.replicas=2");
         }
         return lines;
     }

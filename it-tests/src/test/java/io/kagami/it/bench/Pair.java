@@ -42,13 +42,25 @@ final class Pair implements AutoCloseable {
         Progress.say("starting one broker of each system");
         Map<String, SecuredListener> listeners = new LinkedHashMap<>();
         Map<String, KagamiServer> kagami = new LinkedHashMap<>();
-        for (String system : lab.options().withBaseline(List.of(Systems.KAGAMI))) {
+        List<String> own = lab.options().measures(Systems.FLUSHING)
+                ? List.of(Systems.KAGAMI, Systems.FLUSHING)
+                : List.of(Systems.KAGAMI);
+        for (String system : lab.options().withBaseline(own)) {
             SecuredListener tls = new SecuredListener(lab.dir(system + "-certificates"));
             Map<String, String> config = tls.brokerConfig();
             config.put("listeners", "SASL_SSL://" + tls.listener().address());
+            if (system.equals(Systems.KAGAMI)) {
+                config.put("log.flush.unreplicated.enable", "false"); // Kafka does not flush either.
+            }
             listeners.put(system, tls);
             kagami.put(
-                    system, KagamiServer.start(system, lab.dir(system + "-broker"), lab.options(), "broker", config));
+                    system,
+                    KagamiServer.start(
+                            system,
+                            lab.dir(system + "-broker"),
+                            lab.options(),
+                            system.equals(Systems.FLUSHING) ? system : "broker",
+                            config));
         }
         ForkedKafka kafka = null;
         if (lab.options().measures(Systems.KAFKA)) {

@@ -13,7 +13,9 @@ record ProduceRow(String codec, String acks, int batchBytes, boolean tls) implem
 
     @Override
     public List<String> systems() {
-        return List.of(Systems.KAGAMI, Systems.KAFKA);
+        return acks.equals("all")
+                ? List.of(Systems.KAGAMI, Systems.FLUSHING, Systems.KAFKA)
+                : List.of(Systems.KAGAMI, Systems.KAFKA);
     }
 
     @Override

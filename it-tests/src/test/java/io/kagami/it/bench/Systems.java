@@ -7,6 +7,8 @@ final class Systems {
     static final String KAGAMI = "kagami";
     /** Another distribution of Kagami, such as the last release. */
     static final String BASELINE = "baseline";
+    /** A single Kagami node that flushes before it acknowledges, which is its default. */
+    static final String FLUSHING = "flushing";
     /** Kagami with topics.prefix. */
     static final String PREFIXED = "prefixed";
     /** MirrorMaker 2 with large fetches and batches. */
@@ -27,7 +29,7 @@ final class Systems {
     static final String BARE = "bare";
 
     static final List<String> ALL =
-            List.of(KAGAMI, BASELINE, PREFIXED, MM2, MM2_DEFAULT, FOLLOWER, KAFKA, SENDFILE, WRITE, BARE);
+            List.of(KAGAMI, BASELINE, FLUSHING, PREFIXED, MM2, MM2_DEFAULT, FOLLOWER, KAFKA, SENDFILE, WRITE, BARE);
 
     private Systems() {}
 }

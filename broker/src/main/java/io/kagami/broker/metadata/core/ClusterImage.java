@@ -78,8 +78,18 @@ public interface ClusterImage {
         return BucketState.NONE;
     }
 
-    /** The replication factor of a topic that asks for none. A recovered cluster must create topics before it has grown back. */
+    /**
+     * The replication factor of a topic that asks for none. Brokers that are down count, so that an outage leaves no topic with fewer
+     * replicas. A recovered cluster must create topics before it has grown back.
+     *
+     * @param configured can be {@link ReplicationPolicy#UNSET}
+     */
     default int defaultReplicationFactor(int configured) {
+        if (configured == ReplicationPolicy.UNSET) {
+            return Math.max(
+                    1,
+                    Math.min(ReplicationPolicy.DURABLE_REPLICAS, brokers().all().size()));
+        }
         return incidents().recoveryIndex() == 0
                 ? configured
                 : Math.min(configured, brokers().all().size());
@@ -93,6 +103,11 @@ public interface ClusterImage {
 
     default ReplicationPolicy policy(TopicImage topic) {
         return ReplicationPolicy.of(topic, brokers(), brokerConfigs());
+    }
+
+    /** The {@code min.insync.replicas} of a topic that has so many replicas and no override. */
+    default int defaultMinIsr(int replicationFactor) {
+        return ReplicationPolicy.of("", Map.of(), brokers(), brokerConfigs()).uncappedMinIsr(replicationFactor);
     }
 
     /** Returns 0 if the topic does not exist. */

@@ -11,7 +11,7 @@ import org.apache.kafka.common.Uuid;
  * @param broker whether it hosts partitions and serves clients
  * @param endpoints advertised addresses by listener name, without the controller listener
  * @param rack null if it has none
- * @param minIsr its static {@code min.insync.replicas}
+ * @param minIsr its static {@code min.insync.replicas}, or {@link ReplicationPolicy#UNSET}
  * @param uncleanElection its static {@code unclean.leader.election.enable}
  * @param version the highest metadata version that it can apply
  */

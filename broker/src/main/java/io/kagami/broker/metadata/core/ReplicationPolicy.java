@@ -7,8 +7,18 @@ import org.apache.kafka.common.config.TopicConfig;
 /**
  * The settings of a topic that decide elections. Every node must compute the same values, so they come from the metadata alone: the topic's
  * override, else the cluster-wide dynamic default, else the safest static value that a node has registered.
+ *
+ * @param configuredMinIsr {@link #UNSET} if none of these has a value. Nodes before format 11 always register one.
  */
 public record ReplicationPolicy(int configuredMinIsr, boolean uncleanElection) {
+    /** Stands for a minimum ISR or a default replication factor that is not configured. */
+    public static final int UNSET = 0;
+
+    /** The fewest replicas that can both keep and accept writes after the loss of any node. */
+    static final int DURABLE_REPLICAS = 3;
+
+    private static final int DURABLE_MIN_ISR = 2;
+
     /** The least minimum ISR of the internal topics before metadata version 5. */
     private static final int INTERNAL_MIN_ISR_OF_VERSION_4 = 2;
 
@@ -22,7 +32,7 @@ public record ReplicationPolicy(int configuredMinIsr, boolean uncleanElection) {
             Map<String, String> overrides,
             Brokers brokers,
             Map<String, Map<String, String>> brokerConfigs) {
-        int minIsr = 1;
+        int minIsr = brokers.nodes().isEmpty() ? 1 : UNSET;
         boolean unclean = !brokers.nodes().isEmpty();
         for (BrokerImage node : brokers.nodes()) {
             minIsr = Math.max(minIsr, node.registration().minIsr());
@@ -31,7 +41,7 @@ public record ReplicationPolicy(int configuredMinIsr, boolean uncleanElection) {
         ReplicationPolicy defaults = new ReplicationPolicy(minIsr, unclean)
                 .overriddenBy(brokerConfigs.getOrDefault(ClusterImage.ALL_BROKERS, Map.of()));
         if (OwnTopics.contains(topic)) {
-            int least = brokers.supports(Feature.REPLICA_LOSS) ? 1 : INTERNAL_MIN_ISR_OF_VERSION_4;
+            int least = brokers.supports(Feature.REPLICA_LOSS) ? UNSET : INTERNAL_MIN_ISR_OF_VERSION_4;
             defaults = new ReplicationPolicy(Math.max(least, defaults.configuredMinIsr), false);
         }
         return defaults.overriddenBy(overrides);
@@ -52,10 +62,18 @@ public record ReplicationPolicy(int configuredMinIsr, boolean uncleanElection) {
     }
 
     int minIsr(int replicationFactor) {
-        return Math.max(1, Math.min(configuredMinIsr, replicationFactor));
+        return Math.max(1, Math.min(uncappedMinIsr(replicationFactor), replicationFactor));
     }
 
-    /** Whether the loss of one node can leave fewer replicas than the minimum ISR. A single node is not expected to survive that. */
+    /** The value of {@code min.insync.replicas} for so many replicas. */
+    public int uncappedMinIsr(int replicationFactor) {
+        if (configuredMinIsr != UNSET) {
+            return configuredMinIsr;
+        }
+        return replicationFactor >= DURABLE_REPLICAS ? DURABLE_MIN_ISR : 1;
+    }
+
+    /** Whether the loss of one node can leave fewer replicas than the minimum ISR. For a single node, the check of the quorum says so. */
     public boolean lacksSpare(int replicationFactor, Brokers brokers) {
         return brokers.nodes().size() > 1 && replicationFactor <= minIsr(replicationFactor);
     }

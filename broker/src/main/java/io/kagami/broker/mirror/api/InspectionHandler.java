@@ -161,7 +161,7 @@ public final class InspectionHandler {
                                 findings.add(FindingKind.REPLICAS.of(Severity.ERROR, problem));
                             } else {
                                 QuorumHealth.of(cluster)
-                                        .failoverRisks(cluster.image().brokers())
+                                        .failoverRisks()
                                         .forEach(risk -> findings.add(FindingKind.QUORUM.of(
                                                 Severity.WARNING,
                                                 StatusCode.QUORUM_AT_RISK

@@ -49,6 +49,7 @@ class KeptExpiryTest extends KeptScenarios {
                     .containsExactly("t1", "t2");
             assertStays("t1", 9_000);
             awaitDeletion("t1", 20_000);
+            world.run(2_000);
             assertThat(world.topic("t2").configs()).isEqualTo(Map.of("retention.ms", "900000"));
             assertThat(kept()).isEmpty();
             assertThat(world.ledger())

@@ -78,6 +78,7 @@ class MirrorLoopTest {
 
         List<String> findings() {
             return check().findings().stream()
+                    .filter(finding -> !finding.notice().is(StatusCode.QUORUM_AT_RISK)) // Each site is a single node.
                     .map(finding -> finding.severity() + " " + finding.notice().code())
                     .toList();
         }

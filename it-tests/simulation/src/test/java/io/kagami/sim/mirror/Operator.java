@@ -32,6 +32,7 @@ import io.kagami.protocol.codec.PrivateMessages;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.LedgerJson;
 import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.world.Machine;
 import io.kagami.sim.world.MachineProcess;
@@ -218,7 +219,19 @@ public final class Operator {
         return response;
     }
 
+    /** Without the warning that every single node gets. */
     public CheckClusterMirrorResponse check(String topics) {
+        CheckClusterMirrorResponse checked = unfilteredCheck(topics);
+        return checked.errorCode() != 0 || world.nodes().size() > 1
+                ? checked
+                : checked.with(
+                        null,
+                        checked.findings().stream()
+                                .filter(finding -> !finding.notice().is(StatusCode.QUORUM_AT_RISK))
+                                .toList());
+    }
+
+    CheckClusterMirrorResponse unfilteredCheck(String topics) {
         return send(
                 PrivateApi.CHECK_CLUSTER_MIRROR,
                 request(topics, List.of(MirrorTopicsRequest.MAX_LAG_OPTION + 30_000)),

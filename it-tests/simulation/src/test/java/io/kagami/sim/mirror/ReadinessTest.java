@@ -86,6 +86,17 @@ class ReadinessTest {
     }
 
     @Test
+    void theCheckWarnsThatASingleNodeCannotBeLost() {
+        simulate(1, 1, Map.of(), world -> {
+            mirror(world, "t0");
+
+            assertThat(notices(world.operator.unfilteredCheck("all").findings(), Severity.WARNING))
+                    .singleElement()
+                    .matches(warning -> warning.is(StatusCode.QUORUM_AT_RISK));
+        });
+    }
+
+    @Test
     void theCheckWarnsOfAnInternalTopicThatWouldGetOneReplica() {
         simulate(1, 3, Map.of("transaction.state.log.replication.factor", "1"), world -> {
             mirror(world, "t0");

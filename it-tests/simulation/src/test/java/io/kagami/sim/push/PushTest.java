@@ -148,7 +148,7 @@ class PushTest {
 
     @Test
     void pushedRecordsThatKagamiHasLostFailThePush() {
-        simulate(world -> {
+        PushWorld.simulateWithoutFlushes(world -> {
             world.pushDrainedTopic();
 
             world.mayFail.addAll(List.of(0, 1));

@@ -80,6 +80,13 @@ final class PushWorld extends TargetWorld {
         Seeds.range(1).forEach(seed -> run(seed, nodes, scenario));
     }
 
+    /** On a single node that can lose acknowledged writes in a power failure. */
+    static void simulateWithoutFlushes(Consumer<PushWorld> scenario) {
+        Map<String, String> settings = Map.of("log.flush.unreplicated.enable", "false");
+        Seeds.range(1)
+                .forEach(seed -> World.run(seed, simulated -> scenario.accept(new PushWorld(simulated, 1, settings))));
+    }
+
     static void run(long seed, int nodes, Consumer<PushWorld> scenario) {
         World.run(seed, simulated -> scenario.accept(new PushWorld(simulated, nodes)));
     }

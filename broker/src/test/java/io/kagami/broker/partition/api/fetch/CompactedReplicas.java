@@ -191,7 +191,7 @@ final class CompactedReplicas implements AutoCloseable {
                 loops,
                 (topic, overrides) -> OPTIONS,
                 Map::of,
-                new LocalNode(id, nowMs::get, Map.of(), DirectoryEvidence.NONE, new AtomicBoolean()));
+                new LocalNode(id, nowMs::get, Map.of(), DirectoryEvidence.NONE, new AtomicBoolean(), false));
         table.follow(ClusterState.EMPTY, image);
         nodes[id] = new Node(logs, loops, table, ++brokerEpochs);
     }
