@@ -89,6 +89,10 @@ class TruncationCostTest {
 
     /** Interleaved transactions of five producers, with timestamps that often go back. */
     private void append(int bytes) {
+        append(bytes, 500);
+    }
+
+    private void append(int bytes, int valueBytes) {
         for (int appended = 0; appended < bytes; ) {
             epoch += random.nextInt(500) == 0 ? 1 : 0;
             long timestampMs = 1_000L + batches.size() + random.nextInt(40);
@@ -102,7 +106,7 @@ class TruncationCostTest {
                             .build()
                     : next.producer(random.nextInt(5), 0, batches.size() * 3)
                             .records(1 + random.nextInt(3))
-                            .valueBytes(500)
+                            .valueBytes(valueBytes)
                             .build();
             batches.add(built);
             appended += built.remaining();
@@ -193,6 +197,21 @@ class TruncationCostTest {
         }
         truncate(20_000);
         restart(Restart.KILLED);
+        assertAsIfOnlyAppended();
+    }
+
+    @Test
+    void aSnapshotOfRemovedBatchesIsNotUsedWhenTheirOffsetsReturn() throws IOException {
+        append(RecentSnapshots.INTERVAL_BYTES + 10_000);
+        long end = log().view().endOffset();
+        truncate(50_000);
+        assertThat(log().snapshots().recent().floor(end)).isEmpty();
+        while (log().view().endOffset() < end) {
+            append(1, 1);
+        }
+
+        truncate(1);
+
         assertAsIfOnlyAppended();
     }
 
