@@ -299,7 +299,7 @@ public enum Remedy {
                     + " If this persists, check that the node runs with the controller role, and that all voters run this release"),
     START_VOTER("If the node is stopped, start it, with an empty metadata directory if its disk is lost."
             + " If it runs, check its metadata disk and its controller listener"),
-    ADD_VOTERS("Grow it to three with kafka-metadata-quorum.sh add-controller"),
+    ADD_VOTERS("Add nodes until three have the controller role, and run `kagami cluster grow`"),
     CHECK_HUNG_DISK(
             "Check the disk, its mount and the kernel log; the node resumes when the call returns. Otherwise kill the node, and repair or replace the disk"),
     CHECK_COORDINATORS(

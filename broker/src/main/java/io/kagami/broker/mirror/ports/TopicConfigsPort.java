@@ -21,6 +21,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.TopicConfig;
 
 /** Thread-safe. */
 final class TopicConfigsPort implements LocalConfigs {
@@ -63,6 +64,11 @@ final class TopicConfigsPort implements LocalConfigs {
 
     @Override
     public String defaultValue(String key) {
+        if (key.equals(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG)) {
+            int minIsr = cluster.image()
+                    .defaultMinIsr(cluster.image().brokers().all().size());
+            return topicDefaults.get().getOrDefault(key, Integer.toString(minIsr));
+        }
         return TopicConfigs.known(key) ? TopicConfigs.value(key, Map.of(), topicDefaults.get()) : null;
     }
 
