@@ -412,9 +412,7 @@ public final class ReadinessCheck {
     private void checkCut(CutStatus cut) {
         FailoverChoice.Mode mode = mirror.config().failover().mode();
         Severity severity = mode == null || mode == FailoverChoice.Mode.CONSISTENT ? Severity.ERROR : Severity.WARNING;
-        assessor.cuts()
-                .incomplete(active)
-                .ifPresent(notice -> add(severity, FindingKind.CUT, notice));
+        assessor.cuts().incomplete(active).ifPresent(notice -> add(severity, FindingKind.CUT, notice));
         if (cut.ageMs() > Math.max(maxLagMs, CUT_AGE_MS)) {
             Notice old = StatusCode.CUT_OLD.of(cut.age()).with("ageMs", cut.ageMs());
             add(severity, FindingKind.CUT, cut.explain(old));

@@ -9,7 +9,6 @@ import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.PointRecovery;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.CommandContext;

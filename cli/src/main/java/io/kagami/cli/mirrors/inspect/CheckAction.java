@@ -163,16 +163,9 @@ public final class CheckAction extends MirrorAction {
         Answer answer = check.answer(screen, mirror, maxLag(), described);
         String topics = (selection.topics().isEmpty() ? " --topics all" : "") + given("--topics", "--exclude");
         if (check.isOutage()) {
-            // A selection may split the transactions of the cut.
-            boolean consistent = checked.cut() != null && checked.cut().isProven() && topics.equals(" --topics all");
             return answer.next(
                     "If the source is lost",
-                    suggest(
-                            "failover",
-                            name,
-                            topics
-                                    + (consistent ? ChoiceFacts.cutFlag(checked.failover()) : "")
-                                    + (check.hasProblems() ? " --dry-run" : "")));
+                    suggest("failover", name, topics + (check.hasProblems() ? " --dry-run" : "")));
         }
         return check.hasProblems()
                 ? answer.next(suggest("describe", name, given("--topics", "--exclude")))

@@ -10,7 +10,6 @@ import io.kagami.cli.mirrors.report.MirrorScreen;
 import io.kagami.cli.mirrors.report.PushRows;
 import io.kagami.cli.option.TopicOptions;
 import io.kagami.cli.view.Answer;
-import io.kagami.cli.view.ChoiceFacts;
 import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.MirrorSummary;
 import io.kagami.cli.view.Screen;
@@ -123,14 +122,7 @@ public final class DescribeAction extends MirrorAction {
             } else if (described.hasFailedOver()) {
                 answer.next(suggest("receipt", List.of(name), topics));
             } else if (described.offersCut() && topics.isEmpty()) {
-                answer.next(
-                        "If the source is lost",
-                        suggest(
-                                "failover",
-                                List.of(name),
-                                " --topics all"
-                                        + ChoiceFacts.cutFlag(
-                                                mirrors.get(i).health().failover())));
+                answer.next("If the source is lost", suggest("failover", List.of(name), " --topics all"));
             } else if (described.isMirroring()) {
                 answer.next(suggest("check", List.of(name), topics));
             }

@@ -1,8 +1,8 @@
 package io.kagami.mirror.config.admission;
 
-import io.kagami.mirror.config.CutPolicy;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.config.AclRules;
+import io.kagami.mirror.config.CutPolicy;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.MirrorConfigReader;
 import io.kagami.mirror.config.MirrorKey;

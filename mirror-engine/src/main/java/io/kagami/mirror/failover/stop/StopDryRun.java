@@ -197,7 +197,8 @@ final class StopDryRun {
                     .find(forecast.assessment().names(), stop.options().kind())
                     .thenAcceptBoth(
                             assessor.gaps()
-                                    .addDefault(forecast.assessment(), stop.options(), CompletableFuture::completedFuture),
+                                    .addDefault(
+                                            forecast.assessment(), stop.options(), CompletableFuture::completedFuture),
                             (findings, gapped) -> finish(
                                     new Assessor.Forecast(gapped, forecast.stalls(), forecast.offsets()),
                                     known,

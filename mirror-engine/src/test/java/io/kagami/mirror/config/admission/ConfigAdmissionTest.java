@@ -1,9 +1,9 @@
 package io.kagami.mirror.config.admission;
 
-import io.kagami.mirror.config.CutPolicy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.mirror.config.CutPolicy;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.credentials.MirrorCredentials;
