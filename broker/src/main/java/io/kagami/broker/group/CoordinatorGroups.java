@@ -29,6 +29,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.message.LeaveGroupResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
@@ -149,6 +150,23 @@ public final class CoordinatorGroups {
                                 Errors.class,
                                 (shard, token, now) -> shard.onAdmission(token, mirror, group, admitted, now)))
                 .thenApply(done -> null);
+    }
+
+    /** Completes when the removal is on disk, so that no successor knows the members. */
+    public CompletionStage<Void> evict(int shardId, String group) {
+        return on(shardId, host -> host.change(
+                        LeaveGroupResponseData.class, (shard, token, now) -> shard.onEviction(token, group, now))
+                .thenCompose(reply -> {
+                    if (reply.errorCode() != 0) {
+                        throw new ShardUnavailable(
+                                Errors.forCode(reply.errorCode()), "the members could not be removed");
+                    }
+                    return host.force();
+                }));
+    }
+
+    public CompletionStage<Boolean> hasOpenCommit(int shardId, String group) {
+        return on(shardId, host -> host.read(Boolean.class, shard -> shard.hasOpenCommit(group)));
     }
 
     public CompletionStage<Void> flush(int shardId) {

@@ -205,7 +205,7 @@ public final class MirrorConfigReader {
             return OffsetGap.AUTO;
         } else if (value.equalsIgnoreCase("none")) {
             return OffsetGap.NONE;
-        } else if (configs.containsKey(MirrorKey.FAILOVER_GAP.key())) {
+        } else if (has(MirrorKey.FAILOVER_GAP)) {
             problem(
                     MirrorKey.FAILOVER_GAP,
                     "must be none, auto or a number from 1 to " + OffsetGap.SIZE_MAX + ", not \"" + value + "\"");

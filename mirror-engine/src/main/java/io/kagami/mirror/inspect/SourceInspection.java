@@ -156,8 +156,6 @@ public final class SourceInspection {
         if (topic.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()
                 || (has(operations, AclOperation.DESCRIBE) && !has(operations, AclOperation.READ))) {
             cutProblems.add(StatusCode.CUT_DENIED.of(topic.name()));
-        } else if (topic.partitions().isEmpty()) {
-            cutProblems.add(StatusCode.CUT_TOPIC_HIDDEN.of(topic.name()));
         }
     }
 

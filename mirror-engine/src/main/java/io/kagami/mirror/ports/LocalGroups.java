@@ -88,6 +88,12 @@ public interface LocalGroups {
 
     Retention retention();
 
+    /** Removes all members, so that none can commit before it has joined again and read its offsets. Requires format 11, as does the next. */
+    CompletionStage<Void> evict(String group);
+
+    /** Whether a transaction that has not ended has offsets of the group. */
+    CompletionStage<Boolean> hasOpenCommit(String group);
+
     /** Completes when all completed commits are on disk. */
     CompletionStage<Void> flush();
 

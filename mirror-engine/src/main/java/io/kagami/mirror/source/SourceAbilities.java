@@ -78,8 +78,8 @@ public record SourceAbilities(SourceCluster source) {
     private static String cutObstacle(MetadataResponseTopic topic, boolean isKafka) {
         if (topic.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()) {
             return "the mirror may not read " + topic.name();
-        } else if (topic.partitions().isEmpty()) {
-            return "the source hides " + topic.name() + (isKafka ? ", or has not needed it yet" : "");
+        } else if (topic.partitions().isEmpty() && !isKafka) {
+            return "the source hides " + topic.name();
         }
         return null;
     }

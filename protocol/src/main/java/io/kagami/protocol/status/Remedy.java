@@ -103,7 +103,7 @@ public enum Remedy {
                     "To keep the guarantee, delete the local groups that have the same IDs or fill the offset limit",
                     "loses the offsets of those")),
     INCLUDE_CUT_TOPICS("Fail over all topics together, or give up the cut with --covered-offsets --force"),
-    SPEND_CUT("Fail over all topics together, or add --force to give up the cut"),
+    SPEND_CUT("To keep the cut, fail over all topics together. If the command is refused, --force gives up the cut"),
     /** Only earlier releases send it. */
     EXCLUDE_FROM_CUT("Leave them out with --exclude, and fail them over separately"),
     STOP_MEMBERS("Stop these applications first"),

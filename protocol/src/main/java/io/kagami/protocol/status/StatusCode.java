@@ -102,7 +102,9 @@ public enum StatusCode {
     CUT_TOPICS_REFILLING(
             DIFFERS, "these topics are being restored or copied again: {names}", Remedy.FAIL_OVER_WITHOUT_CUT),
     CUT_GROUPS_ACTIVE(
-            DIFFERS, "these transactional groups have members on this cluster: {groups}", Remedy.STOP_MEMBERS),
+            DIFFERS,
+            "members of these transactional groups can still commit their earlier work on this cluster: {groups}",
+            Remedy.STOP_MEMBERS),
     CUT_LOG_TRUNCATED(
             DIFFERS, "the log of {partition} has lost records that the cut includes", Remedy.FAIL_OVER_WITHOUT_CUT),
     CUT_LOG_REPAIRED(

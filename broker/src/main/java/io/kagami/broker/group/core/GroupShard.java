@@ -59,6 +59,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
@@ -482,6 +483,27 @@ public final class GroupShard implements Shard<Outcome> {
         return modern == null
                 ? counted(groupId, () -> classic.leave(token, groupId, leaving, nowMs))
                 : members.leave(token, modern, leaving, nowMs);
+    }
+
+    /** Removes all members of a classic, consumer or streams group. Replies with a LeaveGroupResponseData. */
+    public Outcome onEviction(long token, String groupId, long nowMs) {
+        ReconciledGroup<?, ?> modern = reconciled(groupId);
+        if (modern != null && !modern.members().isEmpty()) {
+            return counted(groupId, () -> {
+                Outcome.Builder out = new Outcome.Builder(groupId, nowMs);
+                owner(groupId).evict(groupId, out);
+                return out.reply(token, new LeaveGroupResponseData()).build();
+            });
+        }
+        List<MemberIdentity> all = Stream.ofNullable(groups.get(groupId))
+                .flatMap(group -> group.members().stream())
+                .map(member -> new MemberIdentity().setMemberId(member.id()))
+                .toList();
+        return onLeave(token, groupId, all, nowMs);
+    }
+
+    public boolean hasOpenCommit(String groupId) {
+        return open.of(groupId);
     }
 
     /** Null when the group has no members, or speaks the classic protocol. */

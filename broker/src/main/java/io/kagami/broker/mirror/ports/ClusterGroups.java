@@ -53,6 +53,11 @@ public final class ClusterGroups implements LocalGroups {
         /** Requires format 8. */
         CompletionStage<Void> expire(int shard, String group, Map<PartitionName, Change> changes);
 
+        /** Requires format 11, as does the next. */
+        CompletionStage<Void> evict(int shard, String group);
+
+        CompletionStage<Boolean> hasOpenCommit(int shard, String group);
+
         CompletionStage<Void> flush(int shard);
 
         /** Requires format 8. */
@@ -189,6 +194,16 @@ public final class ClusterGroups implements LocalGroups {
     }
 
     @Override
+    public CompletionStage<Void> evict(String group) {
+        return onShardOf(group, (calls, shard) -> calls.evict(shard, group));
+    }
+
+    @Override
+    public CompletionStage<Boolean> hasOpenCommit(String group) {
+        return onShardOf(group, (calls, shard) -> calls.hasOpenCommit(shard, group));
+    }
+
+    @Override
     public Retention retention() {
         return local.retention();
     }
@@ -305,6 +320,16 @@ public final class ClusterGroups implements LocalGroups {
             return topic != null
                     && at.partition() < topic.partitions()
                     && topic.partition(at.partition()).leaderEpoch() <= change.partitionEpoch();
+        }
+
+        @Override
+        public CompletionStage<Void> evict(int shard, String group) {
+            return local.evict(shard, group);
+        }
+
+        @Override
+        public CompletionStage<Boolean> hasOpenCommit(int shard, String group) {
+            return local.hasOpenCommit(shard, group);
         }
 
         @Override

@@ -174,8 +174,8 @@ class MetadataVersionTest {
     @Test
     void aSnapshotOfALaterVersionIsRefused() {
         byte[] snapshot = ClusterSnapshot.encode(cluster.state());
-        ByteBuffer.wrap(snapshot).putShort((short) 13);
-        assertThatThrownBy(() -> ClusterSnapshot.decode(snapshot)).hasMessageContaining("version 13");
+        ByteBuffer.wrap(snapshot).putShort((short) 14);
+        assertThatThrownBy(() -> ClusterSnapshot.decode(snapshot)).hasMessageContaining("version 14");
     }
 
     static Stream<Arguments> recordsOfVersion3() {

@@ -74,7 +74,7 @@ class LossSummaryTest {
         MirrorStatus missing = withCut(new CutStatus(-1, false, List.of(forwarded)));
         assertThat(missing.losses().get(1).severity()).isEqualTo(Severity.WARNING);
         assertThat(missing.verdict().severity()).isEqualTo(Severity.WARNING);
-        assertThat(missing.notes()).singleElement().asString().endsWith(forwarded.cause());
+        assertThat(missing.notes()).singleElement().asString().contains(forwarded.cause());
     }
 
     @Test

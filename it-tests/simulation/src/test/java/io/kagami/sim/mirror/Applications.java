@@ -15,6 +15,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
+import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
@@ -29,6 +31,8 @@ import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
@@ -40,6 +44,8 @@ public final class Applications {
     private static final int ADD_PARTITIONS_VERSION = 3;
     /** The last version without the epoch bumps of KIP-890. */
     private static final int END_TXN_VERSION = 4;
+
+    private static final int TXN_COMMIT_VERSION = 4;
     /** The last version that names topics. */
     private static final int OFFSET_COMMIT_VERSION = 9;
     /** The last version for a single group. */
@@ -125,6 +131,42 @@ public final class Applications {
                         .resultsByPartition()
                         .find(partitions.get(0))
                         .partitionErrorCode(),
+                id));
+    }
+
+    /** Opens a transaction that has only this offset. */
+    public void sendOffsets(String id, String group, String topic, int partition, long offset) {
+        InitProducerIdResponseData producer = initialize(id);
+        var add = new AddOffsetsToTxnRequestData()
+                .setTransactionalId(id)
+                .setProducerId(producer.producerId())
+                .setProducerEpoch(producer.producerEpoch())
+                .setGroupId(group);
+        retry(() -> checked(
+                client.send(client.coordinator((byte) 1, id), add, AddOffsetsToTxnResponseData.class)
+                        .errorCode(),
+                id));
+        var commit = new TxnOffsetCommitRequestData()
+                .setTransactionalId(id)
+                .setProducerId(producer.producerId())
+                .setProducerEpoch(producer.producerEpoch())
+                .setGroupId(group)
+                .setTopics(List.of(new TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic()
+                        .setName(topic)
+                        .setPartitions(List.of(new TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition()
+                                .setPartitionIndex(partition)
+                                .setCommittedOffset(offset)))));
+        retry(() -> checked(
+                client.send(
+                                client.coordinator((byte) 0, group),
+                                commit,
+                                TXN_COMMIT_VERSION,
+                                TxnOffsetCommitResponseData.class)
+                        .topics()
+                        .get(0)
+                        .partitions()
+                        .get(0)
+                        .errorCode(),
                 id));
     }
 
@@ -242,8 +284,8 @@ public final class Applications {
     }
 
     /** Adds a member that subscribes to the topic and sends no further heartbeat. */
-    public void join(String group, String topic) {
-        heartbeat(new ConsumerGroupHeartbeatRequestData()
+    public int join(String group, String topic) {
+        return heartbeat(new ConsumerGroupHeartbeatRequestData()
                 .setGroupId(group)
                 .setRebalanceTimeoutMs(600_000)
                 .setSubscribedTopicNames(List.of(topic))
@@ -254,15 +296,15 @@ public final class Applications {
         heartbeat(new ConsumerGroupHeartbeatRequestData().setGroupId(group).setMemberEpoch(-1));
     }
 
-    private void heartbeat(ConsumerGroupHeartbeatRequestData request) {
-
-        retry(() -> {
+    /** Returns the member epoch. */
+    private int heartbeat(ConsumerGroupHeartbeatRequestData request) {
+        return retry(() -> {
             var response = client.send(
                     client.coordinator((byte) 0, request.groupId()),
                     request.setMemberId("member"),
                     ConsumerGroupHeartbeatResponseData.class);
             RequestFailed.check(response.errorCode(), response.errorMessage());
-            return response;
+            return response.memberEpoch();
         });
     }
 }

@@ -153,6 +153,7 @@ class AssessmentTest {
         simulate(world -> {
             commit(world, mirror(world, "consistent"), true);
             world.applications.join("job", "t0");
+            world.applications.sendOffsets("job-1", "job", "t0", 1, 0);
 
             assertThat(checked(world, "all", Severity.ERROR)).anyMatch(notice(StatusCode.CUT_GROUPS_ACTIVE));
             assertThat(Stops.result(world.operator.stop("all"), "t0").causes())

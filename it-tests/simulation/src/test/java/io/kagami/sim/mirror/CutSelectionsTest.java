@@ -227,8 +227,8 @@ class CutSelectionsTest {
         simulate(() -> {
             tear();
             assertRefused(StatusCode.CUT_NEEDS_TOPICS, topic, Permit.CONSISTENT, Permit.FORCE);
-            assertRefused(StatusCode.CUT_WOULD_BE_SPENT, topic);
-            assertWarns(StatusCode.CUT_WOULD_BE_SPENT, topic, Permit.FORCE);
+            assertRefused(StatusCode.CUT_WOULD_BE_SPENT, topic, Permit.COVERED_OFFSETS);
+            assertWarns(StatusCode.CUT_WOULD_BE_SPENT, topic, Permit.COVERED_OFFSETS, Permit.FORCE);
             assertRefused(StatusCode.CUT_TOPICS_STOPPED, "all", Permit.CONSISTENT);
             ok(world.operator.stop("debits"));
         });
@@ -247,9 +247,9 @@ class CutSelectionsTest {
             freezeCut();
             transact("bank", "debits", "logs");
             world.source.stopAll();
-            assertRefused(StatusCode.CUT_WOULD_BE_SPENT, "logs");
+            assertRefused(StatusCode.CUT_WOULD_BE_SPENT, "logs", Permit.COVERED_OFFSETS);
             assertRefused(StatusCode.CUT_NEEDS_TOPICS, "logs", Permit.CONSISTENT);
-            ok(world.operator.stop("logs", Permit.FORCE));
+            ok(world.operator.stop("logs", Permit.COVERED_OFFSETS, Permit.FORCE));
             assertRefused(StatusCode.CUT_UNPROVEN, "all", Permit.CONSISTENT);
         });
     }

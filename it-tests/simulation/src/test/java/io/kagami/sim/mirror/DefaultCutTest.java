@@ -3,6 +3,7 @@ package io.kagami.sim.mirror;
 import static io.kagami.sim.mirror.MirrorWorld.simulate;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -11,11 +12,13 @@ import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.source.TransactionalId;
 import io.kagami.sim.source.Transactions;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -175,7 +178,7 @@ class DefaultCutTest {
     }
 
     @Test
-    void aFailoverOfSomeTopicsIsNeverRefusedForTheCut() {
+    void aFailoverOfSomeTopicsWithoutTheCutIsNotRefused() {
         scenario(1, () -> {
             startWithTransfer();
             transfer();
@@ -183,11 +186,69 @@ class DefaultCutTest {
             ok(world.operator.stop("clicks", Permit.COVERED_OFFSETS));
             assertThat(saysTorn("clicks")).isFalse();
 
-            assertCause(errors("debits"), StatusCode.CUT_NOT_USED, StatusCode.CUT_NEEDS_TOPICS);
-            MirrorResponse response = ok(world.operator.stop("debits"));
-            assertCause(response.notices(), StatusCode.CUT_NOT_USED, StatusCode.CUT_NEEDS_TOPICS);
+            MirrorResponse response = ok(world.operator.stop("debits", Permit.COVERED_OFFSETS));
             assertThat(TargetWorld.codes(response.notices())).contains(StatusCode.CUT_WOULD_BE_SPENT);
             assertThat(saysTorn("debits")).isTrue();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"debits", "credits"})
+    void topicsThatFailOverOneByOneReachTheSameCut(String first) {
+        scenario(1, () -> {
+            startWithTransfer();
+            transfer();
+            world.run(3_000);
+            halfTransfer();
+            world.source.stopAll();
+
+            assertThat(TargetWorld.codes(ok(world.operator.stop(first)).notices()))
+                    .contains(StatusCode.CUT_REACHED, StatusCode.CUT_TOPICS_TORN);
+            world.run(30_000);
+            ok(world.operator.stop("all"));
+            assertThat(TOPICS).allMatch(topic -> Stops.receipt(world, topic).cut() != null);
+            assertThat(Stream.of("debits", "credits"))
+                    .allMatch(topic -> world.applications.countCommitted(new TopicPartition(topic, 0)) == 2);
+        });
+    }
+
+    /** The group "job" has consumed one click in a transaction, and has a member on Kagami before the failover. Returns its epoch. */
+    private int startApplicationEarly() {
+        world.source.log("clicks", 0).appendBatch(5, 8);
+        startWithTransfer();
+        bank.begin();
+        bank.sendOffsets("job", Map.of(new TopicPartition("clicks", 0), 1L));
+        bank.end(true);
+        bank.awaitCompletion();
+        world.run(5_000);
+        world.source.stopAll();
+        return world.applications.join("job", "clicks");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void aMemberThatCameEarlyCannotCommitFromItsPosition(int nodes) {
+        scenario(nodes, () -> {
+            int epoch = startApplicationEarly();
+            world.applications.commit("job", "member", epoch, "clicks", 0, 3);
+
+            assertThat(TargetWorld.codes(ok(world.operator.stop("all")).notices()))
+                    .contains(StatusCode.CUT_REACHED);
+            assertThatThrownBy(() -> world.applications.commit("job", "member", epoch, "clicks", 0, 4))
+                    .isInstanceOf(RequestFailed.class);
+            assertThat(world.committed("job", "clicks", 0)).isOne();
+        });
+    }
+
+    @Test
+    void anOpenCommitOfSuchAMemberFailsTheCheckAndIsNamed() {
+        scenario(1, () -> {
+            startApplicationEarly();
+            world.applications.sendOffsets("job-1", "job", "clicks", 0, 3);
+
+            assertCause(errors("all"), StatusCode.CUT_NOT_USED, StatusCode.CUT_GROUPS_ACTIVE);
+            assertCause(
+                    ok(world.operator.stop("all")).notices(), StatusCode.CUT_NOT_USED, StatusCode.CUT_GROUPS_ACTIVE);
         });
     }
 

@@ -42,6 +42,9 @@ public final class ConsistentCuts {
     /** How long a review waits for the receipts of an earlier consistent failover. */
     private static final long TURN_MS = 10_000;
 
+    /** A forced failover that has not asked for the cut waits no longer for a leader that hangs. */
+    private static final long FORCED_REVIEW_MS = 10_000;
+
     private static final long POLL_MS = 200;
 
     private final MirrorContext mirror;
@@ -145,19 +148,17 @@ public final class ConsistentCuts {
      * Reviews a consistent failover of these topics. The stored cut then stays as it is until the stage of {@code then} has completed, which must not wait
      * for the partitions to stop.
      *
-     * @param patienceMs after this time, the review is a refusal; -1 to wait until each leader has responded or failed
      * @param objection the caller's reason to refuse a cut that could be reached
      */
     public <T> CompletableFuture<T> review(
             List<LocalTopic> topics,
-            boolean forced,
-            long patienceMs,
+            CutRequest request,
             Function<CutReview, Optional<Notice>> objection,
             Function<CutReview, CompletionStage<T>> then) {
         pins++;
-        CompletableFuture<CutReview> reviewed = reviewInTurn(topics, forced, TURN_MS);
+        CompletableFuture<CutReview> reviewed = reviewInTurn(topics, request, TURN_MS);
         CutReview late = CutReview.refused(StatusCode.CUT_FAILED.of("a node does not respond"));
-        return (patienceMs < 0 ? reviewed : flow.within(patienceMs, reviewed, late))
+        return (request.forced() && request.byDefault() ? flow.within(FORCED_REVIEW_MS, reviewed, late) : reviewed)
                 .thenApply(review -> review.refusal() == null
                         ? objection.apply(review).map(CutReview::refused).orElse(review)
                         : review)
@@ -168,9 +169,9 @@ public final class ConsistentCuts {
     }
 
     /** Another failover can be admitted during the review, so only its result shows whether it was this one's turn. */
-    private CompletableFuture<CutReview> reviewInTurn(List<LocalTopic> topics, boolean forced, long forMs) {
+    private CompletableFuture<CutReview> reviewInTurn(List<LocalTopic> topics, CutRequest request, long forMs) {
         Supplier<CompletableFuture<CutReview>> later =
-                () -> flow.delay(POLL_MS).thenCompose(due -> reviewInTurn(topics, forced, forMs - POLL_MS));
+                () -> flow.delay(POLL_MS).thenCompose(due -> reviewInTurn(topics, request, forMs - POLL_MS));
         BooleanSupplier waits = () -> forMs > 0
                 && selection.awaitsReceipts()
                 && reviewer.otherFailover(topics).isPresent();
@@ -178,7 +179,7 @@ public final class ConsistentCuts {
                 .renew()
                 .thenCompose(settled -> waits.getAsBoolean()
                         ? later.get()
-                        : reviewer.review(topics, forced)
+                        : reviewer.review(topics, request)
                                 .thenCompose(review -> review.refusal() != null && waits.getAsBoolean()
                                         ? later.get()
                                         : CompletableFuture.completedFuture(review)));
@@ -272,6 +273,9 @@ public final class ConsistentCuts {
         return stored.settle().thenCompose(settled -> {
             Map<Boolean, List<FinalLog>> atCut =
                     logs.stream().collect(Collectors.partitioningBy(log -> isStoppingAtCut(log.id())));
+            if (!atCut.get(true).isEmpty() && selection.isDivided()) {
+                keeper.freeze();
+            }
             CompletableFuture<Void> others =
                     leaveCut(atCut.get(false)).thenCompose(left -> syncs.clampOffsets(atCut.get(false)));
             return atCut.get(true).isEmpty() ? others : CompletableFuture.allOf(others, release.await(atCut.get(true)));

@@ -495,6 +495,14 @@ final class CutKeeper {
         return beforeChange(id, cut -> true, StatusCode.CUT_TOPICS_STOPPED);
     }
 
+    /**
+     * Ends the session, which would take the markers of a stop for the source's. No other begins while the source is down, so the topics that stay
+     * later reach the same cut.
+     */
+    void freeze() {
+        state = state.outdated();
+    }
+
     /** Takes a topic that is about to be mirrored again out of the session and the stored cut, which lack all that happened since its stop. */
     CompletableFuture<Void> forget(LocalTopic topic) {
         CutSession session = state.session();

@@ -95,13 +95,14 @@ record CutReviewer(
     }
 
     /** Requires that the stored cut does not change meanwhile. */
-    CompletableFuture<CutReview> review(List<LocalTopic> topics, boolean forced) {
+    CompletableFuture<CutReview> review(List<LocalTopic> topics, CutRequest request) {
+        boolean forced = request.forced();
         Optional<Notice> refusal = refusal(topics);
         if (refusal.isPresent()) {
             return CompletableFuture.completedFuture(CutReview.refused(refusal.get()));
         }
         List<LocalTopic> inside = topics.stream().filter(selection::isInside).toList();
-        List<LocalTopic> others = selection.remaining(topics);
+        List<LocalTopic> others = request.byDefault() ? List.of() : selection.remaining(topics);
         return plans(inside)
                 .thenCompose(plans ->
                         division(inside, plans, others, forced).thenApply(divided -> Map.entry(plans, divided)))

@@ -7,6 +7,7 @@ import io.kagami.mirror.copy.lag.LagMemory;
 import io.kagami.mirror.copy.start.LeftOutRanges;
 import io.kagami.mirror.copy.start.core.StartOffsets;
 import io.kagami.mirror.cut.coordinator.ConsistentCuts;
+import io.kagami.mirror.cut.coordinator.CutRequest;
 import io.kagami.mirror.cut.coordinator.CutReview;
 import io.kagami.mirror.cut.core.CutPlan;
 import io.kagami.mirror.failover.core.FailoverChoice;
@@ -42,8 +43,6 @@ import java.util.stream.Stream;
  */
 public final class Assessor {
     private static final long WARNING_MS = 2_000;
-    /** A forced failover that has not asked for the cut waits this long for the leaders to confirm it. */
-    private static final long FORCED_REVIEW_MS = 10_000;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -119,8 +118,7 @@ public final class Assessor {
         }
         return cuts.review(
                 first.admitted(),
-                options.isForced(),
-                options.isForced() && options.leavesModeOpen() ? FORCED_REVIEW_MS : -1,
+                new CutRequest(options.isForced(), options.leavesModeOpen()),
                 review -> needsFlag(first.admitted(), review, statuses, options),
                 review -> {
                     if (review.refusal() == null) {

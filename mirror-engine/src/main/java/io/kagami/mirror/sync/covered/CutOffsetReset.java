@@ -2,6 +2,7 @@ package io.kagami.mirror.sync.covered;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.cut.core.GroupOffsets;
 import io.kagami.mirror.loop.Flow;
@@ -50,7 +51,7 @@ import org.apache.kafka.common.protocol.Errors;
  * on the mirror's loop only.
  */
 public final class CutOffsetReset {
-    private static final int DELETIONS_AT_ONCE = 100;
+    private static final int CALLS_AT_ONCE = 100;
     private static final String OTHER_TYPE = "another type of group has its ID";
     private static final String NO_ROOM = "its coordinator is full";
 
@@ -78,6 +79,11 @@ public final class CutOffsetReset {
     private final Map<String, Integer> pending = new TreeMap<>();
 
     private final Map<SyncedOffsets.Key, SyncedOffset> toStore = new HashMap<>();
+    /** The offsets that this run gives to transactional groups. */
+    private final Map<String, Map<PartitionName, Long>> given = new HashMap<>();
+    /** The transactional groups with members that could still commit work from before the cut. */
+    private final Set<String> unfenced = new HashSet<>();
+
     private String commitFailure = "a group or a partition's leader has changed meanwhile";
     /** Why a group coordinator has not responded, or null. */
     private String unavailable;
@@ -108,7 +114,7 @@ public final class CutOffsetReset {
         Map<String, List<MirrorPartition>> partitions =
                 topics.stream().collect(Collectors.toMap(LocalTopic::name, mirror::partitionsOf));
         Set<String> crowded = names.stream().filter(lacksRoom).collect(Collectors.toSet());
-        return read(partitions, false).thenApply(rows -> {
+        return read(partitions, false).thenCompose(rows -> {
             for (Row row : rows) {
                 for (MirrorPartition id : partitions.get(row.topic())) {
                     boolean follows = follows(row, id);
@@ -121,7 +127,7 @@ public final class CutOffsetReset {
                     }
                 }
             }
-            return outcome();
+            return findUnfenced(activeGroups()).thenApply(found -> outcome());
         });
     }
 
@@ -144,7 +150,7 @@ public final class CutOffsetReset {
                 .thenCompose(failures -> {
                     failures.forEach(failure -> commitFailure = failure.notice().cause());
                     commits.refused().forEach(key -> blocked.put(key.group(), NO_ROOM));
-                    return flow.each(deletions.keySet(), DELETIONS_AT_ONCE, this::delete);
+                    return flow.each(deletions.keySet(), CALLS_AT_ONCE, this::delete);
                 })
                 .thenCompose(deleted -> {
                     retryUnless(last);
@@ -153,7 +159,8 @@ public final class CutOffsetReset {
                 // A member that has joined meanwhile may have read the earlier offsets.
                 .thenCompose(flushed ->
                         unavailable == null ? readAll(partitions.keySet()) : CompletableFuture.completedFuture(null))
-                .thenCompose(reread -> {
+                .thenCompose(reread -> evictMembers(partitions.keySet()))
+                .thenCompose(evicted -> {
                     retryUnless(last);
                     return record.apply(outcome());
                 })
@@ -161,6 +168,59 @@ public final class CutOffsetReset {
                     toStore.keySet().removeIf(key -> pending.containsKey(key.group()));
                     return synced.store(toStore);
                 });
+    }
+
+    /** The transactional groups that have members for these topics. */
+    private List<String> activeGroups() {
+        return cut.keySet().stream()
+                .filter(row -> isTransactional(row)
+                        && !blocked.containsKey(row.group())
+                        && standing(row).subscribed().contains(row.topic()))
+                .map(Row::group)
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    private boolean canEvict() {
+        return mirror.cluster().supports(Feature.FORMAT_11);
+    }
+
+    /**
+     * A running member would go on from its position, not from the offset that the failover has set. Once it is removed, the coordinator refuses its
+     * commits until it has joined again. If it has committed before that, the offsets must be set again.
+     */
+    private CompletableFuture<?> evictMembers(Set<String> topics) {
+        List<String> active = unavailable == null ? activeGroups() : List.of();
+        if (active.isEmpty() || !canEvict()) {
+            return findUnfenced(active);
+        }
+        return flow.each(active, CALLS_AT_ONCE, group -> call(mirror.groups().evict(group), done -> {}))
+                .thenCompose(evicted -> findUnfenced(active))
+                .thenCompose(found -> readAll(topics))
+                .thenRun(() -> active.stream().filter(this::hasCommitted).forEach(this::expect));
+    }
+
+    private boolean hasCommitted(String group) {
+        Standing now = standings.getOrDefault(group, Standing.NONE);
+        return given.getOrDefault(group, Map.of()).entrySet().stream()
+                .anyMatch(each -> now.offset(each.getKey()) != each.getValue());
+    }
+
+    /** A transaction that has its offsets already can commit without its member. */
+    private CompletableFuture<?> findUnfenced(List<String> active) {
+        if (!canEvict()) {
+            unfenced.addAll(active);
+            return CompletableFuture.completedFuture(null);
+        }
+        return flow.each(
+                active,
+                CALLS_AT_ONCE,
+                group -> call(mirror.groups().hasOpenCommit(group), open -> {
+                    if (open) {
+                        unfenced.add(group);
+                    }
+                }));
     }
 
     /** A failure becomes part of the outcome. */
@@ -283,7 +343,11 @@ public final class CutOffsetReset {
                         standing(row).offsets().get(log.at()));
             }
         } else if (target != null) {
-            set(row, log, current, range.clamp(Math.min(target.offset(), log.mirroredEnd())), target);
+            long offset = range.clamp(Math.min(target.offset(), log.mirroredEnd()));
+            set(row, log, current, offset, target);
+            if (isTransactional(row)) {
+                given.computeIfAbsent(row.group(), group -> new HashMap<>()).put(log.at(), offset);
+            }
             toStore.put(key, new SyncedOffset(target.offset(), State.SYNCED));
         } else {
             unset.add(row.group());
@@ -327,15 +391,11 @@ public final class CutOffsetReset {
                         + Objects.requireNonNullElse(unavailable, commitFailure)));
     }
 
-    /** A running member would go on from its position, not from the offset that the failover sets. */
     private Outcome outcome() {
         Set<String> named = new LinkedHashSet<>(blocked.keySet());
         named.addAll(unset);
         Optional<Notice> problem = failure()
-                .or(() -> transactional(
-                        StatusCode.CUT_GROUPS_ACTIVE,
-                        row -> !blocked.containsKey(row.group())
-                                && standing(row).subscribed().contains(row.topic())))
+                .or(() -> transactional(StatusCode.CUT_GROUPS_ACTIVE, row -> unfenced.contains(row.group())))
                 .or(() -> transactional(StatusCode.CUT_GROUPS_BLOCKED, row -> blocked.containsKey(row.group())));
         return new Outcome(Texts.named(named, this::name), problem.orElse(null));
     }

@@ -171,7 +171,7 @@ class ConfigAdmissionTest {
         assertThat(List.of(config.cutPolicy(), CutPolicy.of(typed))).containsOnly(CutPolicy.ALWAYS);
 
         for (String key : typed.keySet()) {
-            for (String value : List.of("", "0", "-1", "true", "1,000", "1e6", "100000000001", "9".repeat(30))) {
+            for (String value : List.of("0", "-1", "true", "1,000", "1e6", "100000000001", "9".repeat(30))) {
                 assertThatThrownBy(() -> alter(Map.of(key, value)))
                         .isInstanceOf(Refused.class)
                         .hasMessageStartingWith(key);

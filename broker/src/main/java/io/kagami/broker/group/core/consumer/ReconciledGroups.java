@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -343,6 +344,12 @@ public abstract class ReconciledGroups<
         } else {
             remove(draft, Set.of(seat.memberId()), "a member leaves", out);
         }
+    }
+
+    public void evict(String groupId, Outcome.Builder out) {
+        G group = groups.get(groupId);
+        Set<String> all = group.members().stream().map(Seat::memberId).collect(Collectors.toSet());
+        remove(draftOf(group), all, "a failover has set its offsets back", out);
     }
 
     /** Takes members out for good. */
