@@ -105,10 +105,10 @@ public final class BrokerConfigs {
                 factUnlessSet(all, BrokerKey.TRANSACTION_REPLICAS, "1");
             }
             int replicas = cluster.image().defaultReplicationFactor(ReplicationPolicy.UNSET);
-            factUnlessSet(all, BrokerKey.REPLICATION_FACTOR, Integer.toString(replicas));
+            defaultUnlessSet(all, BrokerKey.REPLICATION_FACTOR, replicas);
             int defaultMinIsr = cluster.image().defaultMinIsr(replicas);
             if (defaultMinIsr > 1 && values.changed(BrokerKey.MIN_IN_SYNC.key()).isEmpty()) {
-                factUnlessSet(all, BrokerKey.MIN_IN_SYNC, Integer.toString(defaultMinIsr));
+                defaultUnlessSet(all, BrokerKey.MIN_IN_SYNC, defaultMinIsr);
             }
         }
         DescribeConfigsResult result = new DescribeConfigsResult();
@@ -125,9 +125,23 @@ public final class BrokerConfigs {
 
     /** A single node reports what the file of a single Kafka node must set. */
     private void factUnlessSet(Map<String, DescribeConfigsResourceResult> all, BrokerKey key, String value) {
+        unlessSet(all, key, value, ConfigSource.STATIC_BROKER_CONFIG);
+    }
+
+    /** For a default that follows the number of brokers. */
+    private void defaultUnlessSet(Map<String, DescribeConfigsResourceResult> all, BrokerKey key, int value) {
+        unlessSet(all, key, Integer.toString(value), ConfigSource.DEFAULT_CONFIG);
+    }
+
+    private void unlessSet(
+            Map<String, DescribeConfigsResourceResult> all, BrokerKey key, String value, ConfigSource source) {
         BrokerSetting setting = settings.get(key.key());
         if (setting == null || setting.inFile() == null) {
-            fact(all, key.key(), ConfigResults.typeOf(key.rule().type()), value, key.doc());
+            List<DescribeConfigsSynonym> synonyms = List.of(BrokerValues.value(key.key(), value, source));
+            all.put(
+                    key.key(),
+                    described(
+                            key.key(), synonyms, ConfigResults.typeOf(key.rule().type()), key.doc()));
         }
     }
 

@@ -88,8 +88,7 @@ class InspectionIT {
                 .containsPattern("plan-a +CREATE +2 +10\\d\\.\\d KiB +--topics plan-\\.\\*")
                 .containsPattern("plan-b +EXCLUDED .* --exclude plan-b")
                 .contains("No problems found.")
-                .containsPattern("Warnings:\\s+MIRROR_CONFIG: .*kept.retention.ms.*\\R\\R")
-                .doesNotContain("Not checked");
+                .doesNotContain("Warnings:", "Not checked");
         assertThat(fails(plan)).contains("NAME_CLASH: topic plan-c.d: ", "collides with existing topic: plan-c_d");
         assertThat(run("--list").out()).doesNotContain("plan");
 

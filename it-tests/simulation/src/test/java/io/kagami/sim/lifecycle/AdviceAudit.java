@@ -189,6 +189,13 @@ final class AdviceAudit {
             // The compaction that returns also covers the records that were written without it.
             intended = origin.target.configs(topic);
         }
+        if (preview.undoes()) {
+            // So does the retention that returns.
+            Map<String, String> restored = origin.target.configs(topic);
+            Stream.concat(onKagami.stream(), onOrigin.stream())
+                    .filter(row -> expires(restored, row))
+                    .forEach(row -> expired.add(row.value()));
+        }
         markRemovable(onKagami, kagamiNow);
         markRemovable(onOrigin, originNow);
         markRemovable(kagamiNow, kagamiNow);

@@ -57,6 +57,8 @@ abstract class DamageScenarios extends PartitionScenarios {
 
     /** Each segment has nine batches: two plain ones, one each of two transactions, a plain one, the abort, the commit, and two plain ones. */
     void mirrorSegments() {
+        // The source shows no internal topics, so it can have no cut.
+        world.configs.putIfAbsent("failover.mode", "covered");
         configure("delete");
         for (int segment = 0; segment < SEGMENTS; segment++) {
             produce(2);

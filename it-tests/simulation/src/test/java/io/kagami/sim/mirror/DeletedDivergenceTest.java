@@ -291,9 +291,12 @@ class DeletedDivergenceTest extends PartitionScenarios {
     @Test
     void aRecoverWaitsOnlyForTheIsr() {
         simulate(1, 3, () -> {
-            mirror(6);
+            mirror(5);
+            long lastBatch = source.end;
+            produce(1);
+            world.awaitEqual();
             world.allowTruncation("t0");
-            electAt(source.end - 1);
+            electAt(lastBatch);
             world.await("the truncation", () -> !world.ledger().isEmpty());
             world.awaitPhase("t0", Phase.MIRRORING);
             world.failOver("t0", 0);

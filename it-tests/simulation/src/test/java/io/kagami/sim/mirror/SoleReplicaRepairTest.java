@@ -32,7 +32,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SoleReplicaRepairTest extends DamageScenarios {
     private void onOneNode(Runnable scenario) {
         simulate(() -> {
-            world.configs.put("failover.mode", "covered");
             mirrorSegments();
             scenario.run();
         });

@@ -35,8 +35,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The mirror's durable cut. Each change writes the rows that differ, and is atomic except for the offsets of groups without transactions. Reads and writes run one at a time, and a failed write is followed
- * by a load, so the getters never show anything that a successor would not find. Used on the mirror's loop only.
+ * The mirror's durable cut. Each change writes the rows that differ, and is atomic except for the offsets of groups without transactions.
+ * Reads and writes run one at a time, and a failed write is followed by a load, so the getters never show anything that a successor would not find.
+ * Used on the mirror's loop only.
  */
 final class StoredCut {
     private static final Logger LOG = LoggerFactory.getLogger(StoredCut.class);
