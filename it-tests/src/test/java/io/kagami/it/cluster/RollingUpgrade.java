@@ -139,6 +139,7 @@ class RollingUpgrade {
                 failOver(current, 1, DRAINED_EARLY, "--drain", "--timeout", "60s");
                 upgrade(3, local);
             }
+            keepToThePresentTopics();
             assertWorks("all nodes are upgraded", 3, local);
             Eventually.within(KagamiCluster.SOON).until(() -> acceptsPrefix(1));
 
@@ -335,6 +336,24 @@ class RollingUpgrade {
             states.put(partition.get("topic") + "-" + partition.get("partition"), partition.get("state"));
         }
         return states;
+    }
+
+    /** The upgrade page's step for a mirror without topics.include. The config is refused until every node has registered its release. */
+    private void keepToThePresentTopics() {
+        List<String> alter = List.of(
+                "configs",
+                "alter",
+                "--bootstrap-server",
+                cluster.node(3).bootstrap(),
+                "--entity-type",
+                "cluster-mirrors",
+                "--entity-name",
+                MIRROR,
+                "--add-config",
+                "topics.started=");
+        Eventually.within(SOON).untilAsserted(() -> Cli.run(
+                        current.resolve("bin/kagami").toString(), alter, Map.of(), CLI_TIMEOUT_SECONDS)
+                .ok());
     }
 
     private Cli.Result mirrors(Path cli, int via, String... arguments) {

@@ -244,7 +244,9 @@ final class Commands {
 
     /** The mirror still makes progress, so the results count only if the states and logs have stayed the same during the dry run. */
     private void rehearseOnTopics(Order order) {
+        // The check judges the failover that no flag changes.
         boolean ready = order.command() == Command.FAILOVER
+                && !order.options().contains("latest-offsets")
                 && order.topics().size() == 1
                 && passesCheck(order.topics().get(0));
         List<?> commanded = order.topics().stream().map(this::commandsOf).toList();

@@ -184,6 +184,11 @@ public final class PrefixedSource {
                 Invariant.SEPARATE_SOURCES,
                 () -> "has stopped without a command");
         for (PartitionName at : PARTITIONS) {
+            // A failover moves a group that has read everything across the offset gap, and the restore takes it back.
+            TopicImage image = world.topic(copy(at).topic());
+            if (drills && image != null && (!image.mirrored() || image.role().isRestoring())) {
+                continue;
+            }
             world.auditor
                     .stores()
                     .offsets(copy(at).topic(), at.partition())
