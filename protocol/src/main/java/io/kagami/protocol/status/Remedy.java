@@ -106,6 +106,8 @@ public enum Remedy {
     SPEND_CUT("To keep the cut, fail over all topics together. If the command is refused, --force gives up the cut"),
     /** Only earlier releases send it. */
     EXCLUDE_FROM_CUT("Leave them out with --exclude, and fail them over separately"),
+    RESET_LOCAL_STATE(
+            "Stop these applications before the failover, and start them afterwards without their local state"),
     STOP_MEMBERS("Stop these applications first"),
     REPLACE_MIRROR("Create a mirror with the address of the source in place of this one"),
     DESCRIBE_FAILED("Run `kagami mirrors describe NAME --failed`; during a retry, use --json instead"),

@@ -233,7 +233,7 @@ class DefaultCutTest {
             world.applications.commit("job", "member", epoch, "clicks", 0, 3);
 
             assertThat(TargetWorld.codes(ok(world.operator.stop("all")).notices()))
-                    .contains(StatusCode.CUT_REACHED);
+                    .contains(StatusCode.CUT_REACHED, StatusCode.CUT_STATE_AHEAD);
             assertThatThrownBy(() -> world.applications.commit("job", "member", epoch, "clicks", 0, 4))
                     .isInstanceOf(RequestFailed.class);
             assertThat(world.committed("job", "clicks", 0)).isOne();

@@ -15,6 +15,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.mirror.sync.covered.CutOffsetReset;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -143,6 +144,9 @@ record CutReviewer(
             warnings.addAll(caveats.behind());
         }
         Optional.ofNullable(groups.problem()).ifPresent(warnings::add);
+        if (!groups.running().isEmpty()) {
+            warnings.add(StatusCode.CUT_STATE_AHEAD.of(Texts.named(groups.running(), Printable::of)));
+        }
         if (!groups.unset().isEmpty()) {
             warnings.add(StatusCode.CUT_GROUPS_UNSET.of(groups.unset()));
         }

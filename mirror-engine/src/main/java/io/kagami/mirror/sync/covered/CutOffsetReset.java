@@ -58,8 +58,9 @@ public final class CutOffsetReset {
     /**
      * @param unset names the groups that get no offset; empty if there are none
      * @param problem why transactions lack their offsets, or null
+     * @param running the transactional groups that have members on this cluster
      */
-    public record Outcome(String unset, Notice problem) {}
+    public record Outcome(String unset, Notice problem, List<String> running) {}
 
     private record Row(String group, String topic) {}
 
@@ -397,7 +398,7 @@ public final class CutOffsetReset {
         Optional<Notice> problem = failure()
                 .or(() -> transactional(StatusCode.CUT_GROUPS_ACTIVE, row -> unfenced.contains(row.group())))
                 .or(() -> transactional(StatusCode.CUT_GROUPS_BLOCKED, row -> blocked.containsKey(row.group())));
-        return new Outcome(Texts.named(named, this::name), problem.orElse(null));
+        return new Outcome(Texts.named(named, this::name), problem.orElse(null), activeGroups());
     }
 
     private Optional<Notice> transactional(StatusCode code, Predicate<Row> which) {

@@ -84,7 +84,8 @@ class CutReleaseTest {
                         return CompletableFuture.failedFuture(new IllegalStateException("no coordinator"));
                     }
                     reset.addAll(logs);
-                    return resetting.thenCompose(set -> record.apply(new CutOffsetReset.Outcome("", problem)));
+                    return resetting.thenCompose(
+                            set -> record.apply(new CutOffsetReset.Outcome("", problem, List.of())));
                 },
                 logs -> {
                     clamped.addAll(logs);
