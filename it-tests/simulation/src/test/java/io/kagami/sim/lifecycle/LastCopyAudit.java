@@ -178,7 +178,7 @@ final class LastCopyAudit {
                 visible.stream().map(ReplicaLog.Stored::header).toList();
         long endOffset = batches.isEmpty()
                 ? startOffset
-                : batches.get(batches.size() - 1).nextOffset();
+                : Math.max(startOffset, batches.get(batches.size() - 1).nextOffset());
         if (acceptedConfigs.contains(sourceConfigs) || endOffset < configuredAt || !image().mirrored()) {
             return;
         }

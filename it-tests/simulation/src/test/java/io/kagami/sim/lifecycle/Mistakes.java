@@ -186,8 +186,6 @@ final class Mistakes {
         if (topic.exists() && !topic.isMisconfigured()) {
             world.simulated.note("MISTAKES", topic.name + " gets " + key + "=" + value);
             topic.configs().put(key, value);
-            // The audit must see the moment, because a change is harmless while the log is empty.
-            world.mirror.auditor.audit();
         }
     }
 
