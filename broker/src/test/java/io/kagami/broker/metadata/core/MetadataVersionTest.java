@@ -172,6 +172,25 @@ class MetadataVersionTest {
     }
 
     @Test
+    void aMirrorBecomesTransactionalOnlyAfterTheUpgradeAndStaysSo() {
+        MirrorRecord mark = new MirrorRecord.TransactionCopied("m");
+        assertThat(register(1, Registration.VERSION - 1)).isEmpty();
+        assertThat(cluster.apply(MIRROR)).isEmpty();
+        assertThat(cluster.apply(mark)).map(Refusal::errorCode).contains(Errors.UNSUPPORTED_VERSION.code());
+
+        assertThat(register(1, Registration.VERSION)).isEmpty();
+        Stream.of(
+                        mark,
+                        new MirrorCreated("n", Map.of()),
+                        new MirrorRecord.SourcePinned("m", "s"),
+                        new MirrorRecord.MirrorConfigChanged("m", Map.of("k", "v")))
+                .forEach(record -> assertThat(cluster.apply(record)).isEmpty());
+        ClusterState restored = ClusterSnapshot.decode(ClusterSnapshot.encode(cluster.state()));
+        assertThat(restored.mirrors().get("m").keepsCut()).isTrue();
+        assertThat(restored.mirrors().get("n").keepsCut()).isFalse();
+    }
+
+    @Test
     void aSnapshotOfALaterVersionIsRefused() {
         byte[] snapshot = ClusterSnapshot.encode(cluster.state());
         ByteBuffer.wrap(snapshot).putShort((short) 14);

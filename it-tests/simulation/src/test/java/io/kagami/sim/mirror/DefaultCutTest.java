@@ -64,6 +64,13 @@ class DefaultCutTest {
         bank.awaitCompletion();
     }
 
+    private void consumeInTransaction() {
+        bank.begin();
+        bank.sendOffsets("job", Map.of(new TopicPartition("clicks", 0), 1L));
+        bank.end(true);
+        bank.awaitCompletion();
+    }
+
     /** Kagami gets the debit of this transfer, but never its credit. */
     private void halfTransfer() {
         world.source.log("credits", 0).delayMs = Integer.MAX_VALUE;
@@ -216,10 +223,7 @@ class DefaultCutTest {
     private int startApplicationEarly() {
         world.source.log("clicks", 0).appendBatch(5, 8);
         startWithTransfer();
-        bank.begin();
-        bank.sendOffsets("job", Map.of(new TopicPartition("clicks", 0), 1L));
-        bank.end(true);
-        bank.awaitCompletion();
+        consumeInTransaction();
         world.run(5_000);
         world.source.stopAll();
         return world.applications.join("job", "clicks");
@@ -237,6 +241,36 @@ class DefaultCutTest {
             assertThatThrownBy(() -> world.applications.commit("job", "member", epoch, "clicks", 0, 4))
                     .isInstanceOf(RequestFailed.class);
             assertThat(world.committed("job", "clicks", 0)).isOne();
+        });
+    }
+
+    @Test
+    void aCommitJustBeforeTheMembersRemovalIsSetBack() {
+        scenario(1, () -> {
+            int epoch = startApplicationEarly();
+            world.world.node(1).data().slow(20);
+            var failover = world.operator.async(() -> world.operator.stop("all"));
+            assertThatThrownBy(() -> {
+                        for (int commits = 0; commits < 2_000; commits++) {
+                            world.applications.commit("job", "member", epoch, "clicks", 0, 3 + commits % 2);
+                        }
+                    })
+                    .isInstanceOf(RequestFailed.class);
+            world.await("the failover", failover::isDone);
+            assertThat(Stops.receipt(world, "clicks").cut()).isNotNull();
+            assertThat(world.committed("job", "clicks", 0)).isOne();
+        });
+    }
+
+    @Test
+    void offsetsInATransactionShowThatTheirTopicIsHidden() {
+        scenario(1, () -> {
+            world.source.hidden.put(Transactions.OFFSETS, Errors.UNKNOWN_TOPIC_OR_PARTITION);
+            world.configs.put("groups.exclude", "job");
+            startWithTransfer();
+            consumeInTransaction();
+            world.run(10_000);
+            assertCause(errors("all"), StatusCode.CUT_ABSENT, StatusCode.CUT_TOPIC_HIDDEN);
         });
     }
 

@@ -118,6 +118,17 @@ class CutKeeperTest {
     }
 
     @Test
+    void noSessionOutlastsAFailoverOfSomeTopics() {
+        KeeperFixture running = new KeeperFixture();
+        running.settle();
+        assertThat(running.sessions).hasSize(1);
+        running.keeper.freeze();
+        running.settle();
+        assertThat(running.sessions).hasSize(2);
+        assertThat(running.hasDeletedCut()).isFalse();
+    }
+
+    @Test
     void aForwardedTopicEndsTheCut() {
         node.run(1_000);
         assertThat(stored.isEmpty()).isFalse();
