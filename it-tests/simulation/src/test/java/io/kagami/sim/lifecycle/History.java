@@ -241,13 +241,12 @@ final class History {
                     Invariant.GUARDED_FAILOVER,
                     () -> partition + " was copied up to " + stop.copied.get(partition) + ", and fails over with "
                             + row);
-            stop.source.get(row.partition()).tailMap(end).values().stream()
-                    .map(writes::get)
-                    .filter(write -> end >= 0
-                            && !hasDiverged(partition)
-                            && write.offset >= 0
-                            && write.acknowledgedAtMs < stop.atMs)
-                    .forEach(write -> judgeLoss(stop, row, write));
+            stop.source.get(row.partition()).tailMap(end).forEach((offset, name) -> {
+                Write write = writes.get(name);
+                if (end >= 0 && !hasDiverged(partition) && write.offset >= 0 && write.acknowledgedAtMs < stop.atMs) {
+                    judgeLoss(stop, row, write, offset);
+                }
+            });
             if (row.recordsBehind() > 0) {
                 world.outcomes.accept(Outcome.LOSSY_FAILOVER);
             }
@@ -262,14 +261,18 @@ final class History {
                 .reduce(row.lastMirroredOffset(), Math::max);
     }
 
-    /** The receipt's ages count from the partition's stop, which follows the command's. */
-    private void judgeLoss(Stop stop, Receipt.PartitionReceipt row, Write lost) {
+    /**
+     * The receipt's ages count from the partition's stop, which follows the command's.
+     *
+     * @param offset on the source. A forwarded write that a forced failover has interrupted is acknowledged with another one.
+     */
+    private void judgeLoss(Stop stop, Receipt.PartitionReceipt row, Write lost, long offset) {
         // A restarted coordinator has only its wall clock to tell the age of a lag checkpoint.
         long setBackMs = world.simulated.nodes().stream()
                 .mapToLong(node -> node.machine().clockSetBackMs())
                 .sum();
         long ageMs = stop.atMs - lost.acknowledgedAtMs - MEASUREMENT_MS - setBackMs;
-        boolean understated = world.wasUnderstated(lost.partition, lost.offset);
+        boolean understated = world.wasUnderstated(lost.partition, offset);
         Supplier<String> detail =
                 () -> "The stop at " + stop.atMs + " ms has lost " + lost + ", and its receipt has " + row;
         world.require(!stop.receipt.drained(), Invariant.COMPLETE_DRAIN, detail);
@@ -278,7 +281,7 @@ final class History {
                 row.recordsBehind() < 0
                         || row.sourceEndAgeMs() < 0
                         || row.sourceEndAgeMs() >= ageMs
-                        || lost.offset < row.sourceEndOffset()
+                        || offset < row.sourceEndOffset()
                         || understated,
                 Invariant.HONEST_RECEIPT,
                 detail);
