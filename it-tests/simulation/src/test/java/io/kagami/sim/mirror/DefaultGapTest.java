@@ -104,6 +104,18 @@ class DefaultGapTest {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSlowProducerCountsAsRunningUntilItHasMissedTwoWrites(boolean stopped) {
+        MirrorWorld.simulate(world -> {
+            SourceLog log = idle(world);
+            produceEvery(world, log, 1, 20_000, world.nowMs() + 50_000);
+            world.run(stopped ? 100_000 : 55_000);
+            ok(world.operator.stop("all"));
+            assertThat(distance(world, "t1")).isEqualTo(stopped ? 1 : 1_000);
+        });
+    }
+
     @Test
     void recordsThatAPausedTopicLacksAreSkipped() {
         MirrorWorld.simulate(world -> {

@@ -3,6 +3,7 @@ package io.kagami.mirror.copy.lag;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.copy.lag.core.LagDrift;
 import io.kagami.mirror.copy.lag.core.LagSample;
+import io.kagami.mirror.copy.lag.core.WriteRhythm;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Phase;
@@ -31,6 +32,8 @@ public final class LagMemory {
 
     /** The measurement from which each partition's next rate counts. */
     private final Map<MirrorPartition, LagSample> rateStarts = new HashMap<>();
+
+    private final Map<MirrorPartition, WriteRhythm> rhythms = new HashMap<>();
 
     /** The {@link LagClock} less this node's monotonic clock. */
     private long originMs;
@@ -69,6 +72,7 @@ public final class LagMemory {
     Map<MirrorPartition, LagSample> current() {
         samples.keySet().removeIf(id -> topicOf(id).isEmpty());
         rateStarts.keySet().retainAll(samples.keySet());
+        rhythms.keySet().retainAll(samples.keySet());
         return new HashMap<>(samples);
     }
 
@@ -118,11 +122,20 @@ public final class LagMemory {
         LagSample last = sample(id);
         if (last.measuredAtMs() < 0) {
             rateStarts.remove(id);
+            rhythms.remove(id);
             return next;
+        }
+        if (next.sourceEnd() > last.sourceEnd()) {
+            rhythms.put(id, rhythms.getOrDefault(id, WriteRhythm.NONE).onGrowth(next.measuredAtMs()));
         }
         Optional<LagSample> rated = next.withRateSince(rateStarts.computeIfAbsent(id, unknown -> last));
         rated.ifPresent(sample -> rateStarts.put(id, sample));
         return rated.orElse(next);
+    }
+
+    /** See {@link WriteRhythm#continues}. */
+    public boolean expectsWrites(MirrorPartition id) {
+        return rhythms.getOrDefault(id, WriteRhythm.NONE).continues(nowMs());
     }
 
     /** The time since the sample's source end offset was measured. */

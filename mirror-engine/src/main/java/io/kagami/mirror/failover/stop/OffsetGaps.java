@@ -189,7 +189,8 @@ public final class OffsetGaps {
         List<String> withoutEnd = new ArrayList<>();
         for (LocalTopic topic : mirrored(found.names())) {
             List<MirrorPartition> ids = mirror.partitionsOf(topic);
-            boolean confirmed = still.contains(topic.name()) && ids.stream().allMatch(survey::hasAll);
+            boolean confirmed = still.contains(topic.name())
+                    && ids.stream().allMatch(id -> survey.hasAll(id) && !lags.expectsWrites(id));
             for (MirrorPartition id : ids) {
                 OffsetGap gap = confirmed
                         ? OffsetGap.upTo(survey.sourceEnd(id))
