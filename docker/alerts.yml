@@ -126,7 +126,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Mirror {{ $labels.mirror }} has no consistent cut, which is a position in all topics that splits no transaction. A consistent failover would be refused, and another kind can split or repeat transactions."
+          summary: "Mirror {{ $labels.mirror }} has no consistent cut, which is a position in all topics that splits no transaction. A failover now can split or repeat transactions."
           remedy: "Read the reason in `kagami mirrors describe -- {{ $labels.mirror }}`, and remove it. `kagami help CODE` explains its status code."
 
       - alert: KagamiCutOld
@@ -135,7 +135,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The consistent cut of mirror {{ $labels.mirror }} is {{ $value | humanizeDuration }} old, which is over a minute. A consistent failover would go back that far."
+          summary: "The consistent cut of mirror {{ $labels.mirror }} is {{ $value | humanizeDuration }} old, which is over a minute. A failover would have to go back that far, or do without it."
           remedy: "Read what the cut waits for in `kagami mirrors describe -- {{ $labels.mirror }}`. Resume paused topics, and remove the cause of any lag."
 
       - alert: KagamiUnreadRecordsDeleted

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -15,6 +16,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -81,12 +83,30 @@ public class Bank {
             for (int i = 0; i < count; i++) {
                 int from = i % ACCOUNTS;
                 int to = (from + 1 + i % (ACCOUNTS - 1)) % ACCOUNTS;
-                producer.send(new ProducerRecord<>(name + "-transfers", i % PARTITIONS, null, prefix + i + " " + from + " " + to + " " + (i + 1)));
+                var transfer = new ProducerRecord<String, String>(name + "-transfers", i % PARTITIONS, null, prefix + i + " " + from + " " + to + " " + (i + 1));
+                if (i < PARTITIONS) {
+                    sendOnceWritable(producer, transfer);
+                } else {
+                    producer.send(transfer);
+                }
                 if (i % BURST == BURST - 1) {
                     LockSupport.parkNanos(BURST_INTERVAL.toNanos());
                 }
             }
         }
+    }
+
+    /** A standby refuses writes until its failover. */
+    private static void sendOnceWritable(KafkaProducer<String, String> producer, ProducerRecord<String, String> record) {
+        for (Exception failure = send(producer, record); failure instanceof InvalidRequestException; failure = send(producer, record)) {
+            LockSupport.parkNanos(COMMIT_INTERVAL.toNanos());
+        }
+    }
+
+    private static Exception send(KafkaProducer<String, String> producer, ProducerRecord<String, String> record) {
+        CompletableFuture<Exception> failure = new CompletableFuture<>();
+        producer.send(record, (metadata, error) -> failure.complete(error));
+        return failure.join();
     }
 
     private List<ProducerRecord<String, String>> book(ConsumerRecord<String, String> transfer) {

@@ -6,9 +6,11 @@ import io.kagami.log.LogOptions;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.cut.core.CutHold;
+import io.kagami.protocol.platform.Platform;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 
@@ -26,6 +28,8 @@ public final class CleaningGate {
 
     /** By mirror and topic. */
     private final Map<String, Map<Uuid, List<CutHold>>> holds = new ConcurrentHashMap<>();
+
+    private final CutReads reads = new CutReads(() -> TimeUnit.NANOSECONDS.toMillis(Platform.nanoTime()));
 
     private record Limits(boolean delete, long ms, long bytes, boolean compact, long tombstoneMs, long minLagMs) {
         static Limits of(LogOptions options) {
@@ -73,21 +77,16 @@ public final class CleaningGate {
     /** See {@link io.kagami.mirror.ports.LocalConfigs#hold(String, Map)}. */
     public void hold(String mirror, Map<Uuid, List<CutHold>> byTopic) {
         holds.put(mirror, byTopic);
+        reads.onHolds(mirror, byTopic);
     }
 
     /** What the cut of the topic's mirror needs of a partition, until a stop has made it writable. */
     public CutHold hold(ClusterImage image, Uuid topicId, int partition) {
-        MirrorSpec mirror = image.topic(topicId)
-                .filter(topic -> topic.mirror() != null
-                        && partition < topic.partitions()
-                        && topic.partition(partition).mirroring().readOnly())
-                .map(topic -> image.mirrors().get(topic.mirror()))
-                .orElse(null);
-        // A coordinator of an earlier release keeps no cut, and would never send the holds.
-        if (mirror == null || !mirror.keepsCut() || !image.brokers().supports(Feature.FAILOVER_OPTIONS)) {
+        String mirror = mirrorWithCut(image, topicId, partition);
+        if (mirror == null) {
             return CutHold.NONE;
         }
-        Map<Uuid, List<CutHold>> byTopic = holds.get(mirror.name());
+        Map<Uuid, List<CutHold>> byTopic = holds.get(mirror);
         if (byTopic != null && !byTopic.containsKey(topicId)) {
             return CutHold.NONE;
         }
@@ -96,9 +95,29 @@ public final class CleaningGate {
                 : byTopic.get(topicId).get(partition);
     }
 
+    /** See {@link CutReads#limit}. */
+    long committedReadLimit(ClusterImage image, Uuid topicId, int partition) {
+        String mirror = mirrorWithCut(image, topicId, partition);
+        return mirror == null ? Partition.NO_LIMIT : reads.limit(mirror, topicId, partition);
+    }
+
+    /** Null unless the partition is read-only, and its mirror keeps a cut. */
+    private static String mirrorWithCut(ClusterImage image, Uuid topicId, int partition) {
+        // A coordinator of an earlier release keeps no cut, and would never send the holds.
+        return image.topic(topicId)
+                .filter(topic -> topic.mirror() != null
+                        && partition < topic.partitions()
+                        && topic.partition(partition).mirroring().readOnly())
+                .map(topic -> image.mirrors().get(topic.mirror()))
+                .filter(mirror -> mirror.keepsCut() && image.brokers().supports(Feature.FAILOVER_OPTIONS))
+                .map(MirrorSpec::name)
+                .orElse(null);
+    }
+
     /** Forgets the topics that are no longer mirrored. */
     void prune(ClusterImage image) {
         holds.keySet().retainAll(image.mirrors().keySet());
+        reads.retain(image.mirrors().keySet());
         Predicate<Uuid> ended =
                 id -> image.topic(id).filter(TopicImage::mirrored).isEmpty();
         allowed.keySet().removeIf(ended);

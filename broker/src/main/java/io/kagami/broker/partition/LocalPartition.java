@@ -68,6 +68,7 @@ final class LocalPartition implements Replica {
     private final ReplicaRole role;
     private final SpaceGate space;
     private final MirrorWrites mirrorWrites;
+    private final RemovalHolds holds;
     private final RecordRemover remover;
     private final boolean flushesUnreplicated;
     private final ReplicaBackup backup = new ReplicaBackup(this);
@@ -119,6 +120,7 @@ final class LocalPartition implements Replica {
         this.loop = loop;
         this.space = space;
         this.mirrorWrites = new MirrorWrites(this, space);
+        this.holds = holds;
         this.remover = new RecordRemover(this, holds);
         this.flushesUnreplicated = node.flushesUnreplicated();
         this.log = log;
@@ -200,6 +202,22 @@ final class LocalPartition implements Replica {
     @Override
     public Watermarks watermarks(LogView view) {
         return role.watermarks(view);
+    }
+
+    @Override
+    public long committedReadLimit() {
+        PartitionLog current = log;
+        long transactionalEnd = isReadOnly() && current != null && !current.offline()
+                ? current.producers().transactionalEndOffset()
+                : 0;
+        long limit = transactionalEnd > 0 ? holds.committedReadLimit(this) : NO_LIMIT;
+        // A failover drops nothing from a tail without transactions.
+        return transactionalEnd > limit ? limit : NO_LIMIT;
+    }
+
+    /** Any thread. */
+    void wakeConsumers() {
+        waiters.wakeAll();
     }
 
     @Override
@@ -556,6 +574,11 @@ final class LocalPartition implements Replica {
     public CompletionStage<Position> appendRestored(long expectedEndOffset, ByteBuffer batches, long removedOffset) {
         return change(() -> mirrorWrites.appendRestored(expectedEndOffset, batches, removedOffset))
                 .thenCompose(position -> space.pace(this, position.endOffset(), position));
+    }
+
+    @Override
+    public CompletionStage<Position> appendOwn(long expectedEndOffset, ByteBuffer batch) {
+        return change(() -> mirrorWrites.appendOwn(expectedEndOffset, batch));
     }
 
     @Override

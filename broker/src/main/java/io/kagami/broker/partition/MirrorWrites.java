@@ -141,13 +141,23 @@ final class MirrorWrites {
 
     /** See {@link Partition#appendRestored}. */
     void appendRestored(long expectedEndOffset, ByteBuffer batches, long removedOffset) {
+        space.restore(partition, closedAt(expectedEndOffset, batches), batches, removedOffset);
+        partition.announceAppend();
+    }
+
+    /** See {@link Partition#appendOwn}. */
+    void appendOwn(long expectedEndOffset, ByteBuffer batch) {
+        closedAt(expectedEndOffset, batch).appendReplicated(partition.leaderEpoch(), batch, 0);
+        partition.announceAppend();
+    }
+
+    private PartitionLog closedAt(long expectedEndOffset, ByteBuffer batches) {
         refuseUnlessClosed(BatchHeader.maxLeaderEpoch(batches));
         PartitionLog log = partition.log();
         if (log.view().endOffset() != expectedEndOffset) {
             throw new InvalidRequestException(partition + " no longer ends at offset " + expectedEndOffset);
         }
-        space.restore(partition, log, batches, removedOffset);
-        partition.announceAppend();
+        return log;
     }
 
     /** See {@link Partition#abortOpen}. The caller flushes the log. */

@@ -25,6 +25,8 @@ import org.apache.kafka.common.Uuid;
  */
 public interface Partition {
     int NOT_LEADER = -1;
+    long NO_LIMIT = Long.MAX_VALUE;
+    long UNKNOWN_LIMIT = -1;
 
     /** Who may append. */
     enum Mode {
@@ -63,6 +65,12 @@ public interface Partition {
 
     /** How far consumers may read in a view that was taken before this call. */
     Watermarks watermarks(LogView view);
+
+    /**
+     * The offset from which {@code read_committed} clients get nothing yet, because a failover to the consistent cut could drop it. It is {@link
+     * #UNKNOWN_LIMIT} for a moment after a restart. Holds for a view that was taken before this call.
+     */
+    long committedReadLimit();
 
     /** False on a new leader until its high watermark is certain not to be below the previous leader's. */
     boolean watermarksAreCurrent();
@@ -156,6 +164,9 @@ public interface Partition {
 
     /** See {@link io.kagami.mirror.ports.LocalPartitions#appendRestored}. */
     CompletionStage<Position> appendRestored(long expectedEndOffset, ByteBuffer batches, long removedOffset);
+
+    /** See {@link io.kagami.mirror.ports.LocalPartitions#appendOwn}. */
+    CompletionStage<Position> appendOwn(long expectedEndOffset, ByteBuffer batch);
 
     /**
      * Removes records as far as the holds of the reason allow. A truncation of several replicas, or with a backup, changes nothing yet, and completes with what

@@ -23,6 +23,7 @@ import io.kagami.log.PartitionLog;
 import io.kagami.log.RemoteLog;
 import io.kagami.log.SalvageFile;
 import io.kagami.log.StorageFault;
+import io.kagami.mirror.cut.core.CutHold;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.StatusCode;
@@ -511,5 +512,14 @@ public final class PartitionTable implements Partitions {
 
     public CleaningGate cleaning() {
         return cleaning;
+    }
+
+    /** Takes the holds of a mirror's cut, and wakes the consumers that may have waited for them. */
+    public void hold(String mirror, Map<Uuid, List<CutHold>> byTopic) {
+        List<LocalPartition> limited = byName.values().stream()
+                .filter(partition -> partition.waiting() > 0 && partition.committedReadLimit() != Partition.NO_LIMIT)
+                .toList();
+        cleaning.hold(mirror, byTopic);
+        limited.forEach(LocalPartition::wakeConsumers);
     }
 }

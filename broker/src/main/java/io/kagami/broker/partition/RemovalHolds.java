@@ -109,6 +109,11 @@ final class RemovalHolds {
         return cleaning.hold(image.get(), partition.topicId(), partition.partition());
     }
 
+    /** See {@link CleaningGate#committedReadLimit}. */
+    long committedReadLimit(Partition partition) {
+        return cleaning.committedReadLimit(image.get(), partition.topicId(), partition.partition());
+    }
+
     /** A mirrored log that is not following its source may be about to be truncated, and Kafka cannot take records back. */
     long pushableOffset(LocalPartition partition) {
         if (!partition.isReadOnly()) {

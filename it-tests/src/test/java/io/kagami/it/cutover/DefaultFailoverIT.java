@@ -39,6 +39,7 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
@@ -50,6 +51,8 @@ import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The README's commands, with no option set, take ordinary applications through the loss of their cluster. One run reports every broken promise. */
 @FullTier
@@ -66,6 +69,7 @@ class DefaultFailoverIT {
     /** It is created after the start, like its group of the same name. */
     private static final String REFUNDS = "refunds";
 
+    private static final String STREAMS = "bank-streams";
     private static final int RECORDS = 20;
     private static final int RELEASED_JOB = 5;
     private static final int REFUNDS_DONE = 8;
@@ -98,8 +102,9 @@ class DefaultFailoverIT {
         assertThat(Checkout.read(Checkout.root().resolve("README.md"))).contains(CREATE, START, FAILOVER);
     }
 
-    @Test
-    void applicationsSurviveTheLossOfTheirCluster() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void applicationsSurviveTheLossOfTheirCluster(boolean movedTooEarly) throws Exception {
         sites = new ReadmeSites("readme", false);
         sites.start();
         startApplications();
@@ -109,7 +114,20 @@ class DefaultFailoverIT {
 
         workOnKafka();
         loseKafka();
+        if (movedTooEarly) {
+            bank.startLastTransfers(KAGAMI);
+            soon(() -> assertThat(Fill.get(sites.nodes()
+                                    .admin()
+                                    .describeConsumerGroups(List.of(STREAMS))
+                                    .all())
+                            .get(STREAMS)
+                            .groupState())
+                    .isEqualTo(GroupState.STABLE));
+        }
         sites.run(FAILOVER).ok();
+        if (!movedTooEarly) {
+            bank.startLastTransfers(KAGAMI);
+        }
         continueOnKagami();
     }
 
@@ -137,6 +155,7 @@ class DefaultFailoverIT {
         promise("the standby denies the guest", () -> assertGuestReadsNothing(KAGAMI, allTopics()));
         loseKafka();
         sites.run(FAILOVER).ok();
+        bank.startLastTransfers(KAGAMI);
         continueOnKagami();
         promise("the failover denies the guest", () -> assertGuestReadsNothing(KAGAMI, allTopics()));
     }
@@ -281,8 +300,7 @@ class DefaultFailoverIT {
         }
     }
 
-    private void continueOnKagami() throws IOException {
-        bank.startLastTransfers(KAGAMI);
+    private void continueOnKagami() {
         promise(
                 "no schema ID is issued twice",
                 () -> assertThat(registry(KAGAMI).register("payments")).isGreaterThan(lostSchemaId));

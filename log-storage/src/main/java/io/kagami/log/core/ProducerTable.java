@@ -34,6 +34,7 @@ public final class ProducerTable {
     private int peakSize;
     private long maxProducerId = -1;
     private long lastActivityOffset = -1;
+    private volatile long transactionalEndOffset;
 
     /** Accounts for the memory of one table. It is called without the table's monitor. */
     public interface Listener {
@@ -106,6 +107,9 @@ public final class ProducerTable {
             return null;
         }
         lastActivityOffset = lastOffset;
+        if (BatchHeader.transactional(buf, at)) {
+            transactionalEndOffset = lastOffset + 1;
+        }
         ProducerEntry before = entry(producerId);
         ProducerEntry after = after(before, buf, at, control);
         put(before, after);
@@ -233,6 +237,14 @@ public final class ProducerTable {
     /** The table is that of the log up to this offset: a cut below it changes it, for all that is known. */
     void restoredAt(long offset) {
         lastActivityOffset = Math.max(lastActivityOffset, offset - 1);
+        if (entries().stream().anyMatch(entry -> entry.open() || entry.coordinatorEpoch() >= 0)) {
+            transactionalEndOffset = offset;
+        }
+    }
+
+    /** No remembered producer has a transactional batch or a marker from this offset on. Any thread. */
+    public long transactionalEndOffset() {
+        return transactionalEndOffset;
     }
 
     /** First offset of the earliest open transaction, or the given end. */

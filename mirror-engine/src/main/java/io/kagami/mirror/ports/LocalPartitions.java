@@ -84,6 +84,9 @@ public interface LocalPartitions {
     CompletionStage<?> appendRestored(
             MirrorPartition partition, long expectedEndOffset, ByteBuffer batches, long removedOffset);
 
+    /** As {@link #appendRestored}, for a few records that the stop writes itself. Like its markers, they may use the reserve of a full disk. */
+    CompletionStage<?> appendOwn(MirrorPartition partition, long expectedEndOffset, ByteBuffer batch);
+
     /** Appends batches to a writable log as a producer does, and completes with its position once they are committed and flushed. */
     CompletionStage<Position> append(MirrorPartition partition, ByteBuffer batches);
 

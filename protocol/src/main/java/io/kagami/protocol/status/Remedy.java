@@ -232,7 +232,7 @@ public enum Remedy {
     FINISH_GROUP_UPGRADE(
             "Finish any upgrade, resume paused topics and wait for a sync before these applications move. After a failover, set the offsets of a share group before it starts"),
     COPY_ACKNOWLEDGEMENTS(
-            "Where a group has acknowledged nothing yet, set its start offset on the other cluster. Other groups need CLUSTER_ACTION there, and groups.share.acknowledgements=true"),
+            "Where a group has acknowledged nothing yet, set its start offset on the other cluster. Other groups need CLUSTER_ACTION there, and groups.share.acknowledgements must not be false"),
     ALLOW_CLUSTER_ACTION("Grant it there, or set groups.share.acknowledgements=false"),
     WRITE_DEAD_LETTERS(
             "Let these applications write their failed records to a topic themselves, and then turn off their dead-letter queue on the source"),

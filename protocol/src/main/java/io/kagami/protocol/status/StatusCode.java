@@ -106,8 +106,8 @@ public enum StatusCode {
             "members of these transactional groups can still commit their earlier work on this cluster: {groups}",
             Remedy.STOP_MEMBERS),
     CUT_STATE_AHEAD(
-            TEARS,
-            "these transactional groups already run on this cluster, so their local state can have records beyond the cut: {groups}",
+            DIFFERS,
+            "the cut is old, and these transactional groups already run on this cluster, so their local state can have records beyond it: {groups}",
             Remedy.RESET_LOCAL_STATE),
     CUT_LOG_TRUNCATED(
             DIFFERS, "the log of {partition} has lost records that the cut includes", Remedy.FAIL_OVER_WITHOUT_CUT),

@@ -44,7 +44,7 @@ public final class StatusHelp {
             case WRONG_CLUSTER -> "A different cluster responds at the source's address.";
             case CUT_ABSENT, CUT_OLD ->
                 "A check fails without a cut, or with one that is older than both --max-lag and 5 seconds."
-                        + " Mirroring and a failover with --covered-offsets still work.";
+                        + " Mirroring goes on, and a failover does without the cut unless a flag or failover.mode asks for it.";
             case CUT_DISCARDS_MUCH ->
                 "The time runs from the first dropped commit to the last dropped commit or truncated plain record."
                         + " The outage does not count. A plain record with an implausible timestamp counts all the time"

@@ -65,7 +65,7 @@ public final class ShareReader {
     private long upperOffset(LogView view) {
         Watermarks marks = partition.watermarks(view);
         highWatermark = marks.high();
-        return rules.readCommitted() ? marks.lastStable() : marks.high();
+        return rules.readCommitted() ? Math.min(marks.lastStable(), partition.committedReadLimit()) : marks.high();
     }
 
     /** Whether the group's coordinator has not stored this partition's state for some seconds. */
@@ -80,6 +80,9 @@ public final class ShareReader {
         }
         LogView view = partition.view();
         long latest = upperOffset(view);
+        if (latest == Partition.UNKNOWN_LIMIT) {
+            return;
+        }
         long start =
                 switch (rules.reset()) {
                     case OffsetReset.LATEST -> latest;

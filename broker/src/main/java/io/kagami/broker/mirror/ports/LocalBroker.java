@@ -147,6 +147,11 @@ public final class LocalBroker implements LocalPartitions {
     }
 
     @Override
+    public CompletionStage<?> appendOwn(MirrorPartition partition, long expectedEndOffset, ByteBuffer batch) {
+        return on(partition, local -> local.appendOwn(expectedEndOffset, batch));
+    }
+
+    @Override
     public CompletionStage<Position> append(MirrorPartition partition, ByteBuffer batches) {
         return on(partition, local -> {
             int tenure = local.tenure();

@@ -143,7 +143,7 @@ final class TopicConfigsPort implements LocalConfigs {
 
     @Override
     public void hold(String mirror, Map<Uuid, List<CutHold>> holds) {
-        cleaning.hold(mirror, holds);
+        partitions.hold(mirror, holds);
     }
 
     @Override

@@ -73,8 +73,19 @@ public final class Records {
     }
 
     public Fetched fetch(TopicPartition partition, long offset, IsolationLevel isolation, int bytesMax) {
+        return fetch(partition, offset, isolation, bytesMax, 0);
+    }
+
+    /** A {@code read_committed} fetch that waits for its first byte. */
+    public Fetched awaitCommitted(TopicPartition partition, long offset, int waitMs) {
+        return fetch(partition, offset, IsolationLevel.READ_COMMITTED, CONSUME_BYTES, waitMs);
+    }
+
+    private Fetched fetch(TopicPartition partition, long offset, IsolationLevel isolation, int bytesMax, int waitMs) {
         int leader = client.leader(partition);
         FetchRequestData request = new FetchRequestData()
+                .setMaxWaitMs(waitMs)
+                .setMinBytes(Math.min(1, waitMs))
                 .setIsolationLevel(isolation.id())
                 .setTopics(List.of(new FetchRequestData.FetchTopic()
                         .setTopicId(client.topicId(partition.topic()))

@@ -2,7 +2,9 @@ package io.kagami.sim.cut;
 
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.TopicImage;
+import io.kagami.broker.partition.Partition;
 import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.cut.core.CutHold;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.StatusCode;
@@ -118,6 +120,9 @@ public final class CutAudit {
         /** The batches that consumers could read before the stop. */
         final Map<TopicPartition, List<ReplicaLog.Stored>> before = new LinkedHashMap<>();
 
+        /** How far a {@code read_committed} consumer could read then. */
+        final Map<TopicPartition, Long> readable = new HashMap<>();
+
         final Map<TopicPartition, Snapshot> released = new LinkedHashMap<>();
         final Map<String, Receipt> receipts = new TreeMap<>();
         /** The source's topics that the mirror selects, but has not found yet. */
@@ -196,6 +201,7 @@ public final class CutAudit {
                 }
                 for (int number = 0; number < topic.partitions(); number++) {
                     ReplicaLog log = world.log(name, number);
+                    stop.readable.put(new TopicPartition(name, number), readableEnd(topic, number));
                     stop.before.put(
                             new TopicPartition(name, number),
                             log == null
@@ -206,6 +212,16 @@ public final class CutAudit {
                 }
             }
         }
+    }
+
+    private long readableEnd(TopicImage topic, int number) {
+        return world.world.nodes().stream()
+                .filter(node -> node.id() == topic.partition(number).leader() && node.running() && node.ready())
+                .flatMap(node -> node.partitions().get(topic.id(), number).stream())
+                .filter(Partition::readable)
+                .mapToLong(leader -> Math.min(leader.lastStableOffset(), leader.committedReadLimit()))
+                .findAny()
+                .orElse(0);
     }
 
     private void noteFilters(MirrorSpec spec) {
@@ -406,6 +422,16 @@ public final class CutAudit {
                         Invariant.HONEST_RECEIPT,
                         () -> "The stop at " + stop.atMs + " ms claims " + cut + ", but drops " + unit
                                 + ", which was complete at " + unit.transaction.completedAtMs() + " ms"));
+        stop.readable.forEach((partition, offset) -> {
+            Receipt.PartitionReceipt row =
+                    stop.receipts.get(partition.topic()).partitions().get(partition.partition());
+            require(
+                    stop,
+                    row.truncated() == null
+                            || offset <= row.lastMirroredOffset()
+                            || cut.ageMs() > CutHold.READ_DELAY_MS_MAX,
+                    () -> partition + " was readable up to " + offset + ", and fails over with " + row);
+        });
         facts.add(Fact.CUT);
         if (stop.before.keySet().stream().anyMatch(stop::omits)) {
             facts.add(Fact.OMITTED);

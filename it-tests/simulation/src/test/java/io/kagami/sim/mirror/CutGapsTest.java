@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.cut.core.CutHold;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.Cleaner;
@@ -93,6 +94,8 @@ class CutGapsTest extends DamageScenarios {
             trimAndCatchUp(CUT_END + 2);
 
             assertGap(CUT_END + 1, CUT_END + 1);
+            // The cut stands still here, and readers wait for it this long.
+            world.run(CutHold.READ_DELAY_MS_MAX);
             assertThat(consume(0, source.end)).containsOnlyKeys(0L, 1L, 4L);
             assertThat(hasCut()).isTrue();
         });

@@ -12,6 +12,7 @@ import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.client.Records;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.source.TransactionalId;
@@ -19,6 +20,7 @@ import io.kagami.sim.source.Transactions;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -32,6 +34,7 @@ class DefaultCutTest {
     private static final List<String> TOPICS = List.of("debits", "credits", "clicks");
 
     private MirrorWorld world;
+    private Transactions transactions;
     private TransactionalId bank;
 
     private void scenario(int nodes, Runnable steps) {
@@ -39,7 +42,8 @@ class DefaultCutTest {
             world = simulated;
             new Target(world.source);
             TOPICS.forEach(topic -> world.source.create(topic, 1));
-            bank = new Transactions(world.source).register("bank", 7_000, 0, 2);
+            transactions = new Transactions(world.source);
+            bank = transactions.register("bank", 7_000, 0, 2);
             bank.initialize();
             world.configs.put("topics.include", String.join(",", TOPICS));
             steps.run();
@@ -237,7 +241,7 @@ class DefaultCutTest {
             world.applications.commit("job", "member", epoch, "clicks", 0, 3);
 
             assertThat(TargetWorld.codes(ok(world.operator.stop("all")).notices()))
-                    .contains(StatusCode.CUT_REACHED, StatusCode.CUT_STATE_AHEAD);
+                    .contains(StatusCode.CUT_REACHED);
             assertThatThrownBy(() -> world.applications.commit("job", "member", epoch, "clicks", 0, 4))
                     .isInstanceOf(RequestFailed.class);
             assertThat(world.committed("job", "clicks", 0)).isOne();
@@ -283,6 +287,186 @@ class DefaultCutTest {
             assertCause(errors("all"), StatusCode.CUT_NOT_USED, StatusCode.CUT_GROUPS_ACTIVE);
             assertCause(
                     ok(world.operator.stop("all")).notices(), StatusCode.CUT_NOT_USED, StatusCode.CUT_GROUPS_ACTIVE);
+        });
+    }
+
+    /** What a {@code read_committed} consumer gets now. A fetch must agree with the listed end offset. */
+    private int readable(String topic) {
+        TopicPartition partition = new TopicPartition(topic, 0);
+        Records records = world.applications.records;
+        long end = world.applications.retry(
+                () -> records.offset(partition, Records.LATEST, IsolationLevel.READ_COMMITTED));
+        Records.Fetched beyond = records.fetch(partition, end, IsolationLevel.READ_COMMITTED, 1_000);
+        assertThat(beyond.batches()).isEmpty();
+        assertThat(beyond.data().lastStableOffset()).isEqualTo(end);
+        return records.consume(partition, 0, end).size();
+    }
+
+    private void startWithHalfTransfer() {
+        world.source.holes = 0;
+        startWithTransfer();
+        halfTransfer();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void aCommittedReaderNeverGetsWhatTheFailoverDrops(int nodes) {
+        scenario(nodes, () -> {
+            startWithHalfTransfer();
+            assertThat(readable("debits")).isOne();
+            world.source.stopAll();
+            world.run(120_000);
+            assertThat(readable("debits")).isOne();
+            world.crash(false);
+            assertThat(readable("debits")).isOne();
+
+            ok(world.operator.stop("all"));
+            assertThat(readable("debits")).isOne();
+        });
+    }
+
+    @Test
+    void aWaitingFetchGetsATransferAsSoonAsTheCutHasIt() {
+        scenario(3, () -> {
+            world.source.holes = 0;
+            startWithTransfer();
+            TopicPartition debits = new TopicPartition("debits", 0);
+            for (int transfers = 0; transfers < 5; transfers++) {
+                long offset = world.source.log("debits", 0).end;
+                transfer();
+                long committedAtMs = world.nowMs();
+                assertThat(world.applications
+                                .records
+                                .awaitCommitted(debits, offset, 8_000)
+                                .batches())
+                        .isNotEmpty();
+                assertThat(world.nowMs() - committedAtMs).isLessThan(1_500);
+            }
+        });
+    }
+
+    @Test
+    void recordsWithoutTransactionsDoNotWaitForTheCut() {
+        scenario(1, () -> {
+            world.source.holes = 0;
+            startWithTransfer();
+            world.source.hidden.put(Transactions.STATES, Errors.TOPIC_AUTHORIZATION_FAILED);
+            world.run(6_000);
+            world.source.log("debits", 0).appendBatch(3, 8);
+            world.run(1_000);
+            assertThat(readable("debits")).isEqualTo(4);
+        });
+    }
+
+    @Test
+    void readersWaitOnlyAMinuteAndTheFailoverThenKeepsWhatAnApplicationHasRead() {
+        scenario(1, () -> {
+            world.source.log("clicks", 0).appendBatch(5, 8);
+            startWithTransfer();
+            consumeInTransaction();
+            world.run(5_000);
+            halfTransfer();
+            world.run(50_000);
+            assertThat(readable("debits")).isOne();
+            world.run(15_000);
+            assertThat(readable("debits")).isEqualTo(2);
+
+            world.source.stopAll();
+            assertThat(TargetWorld.codes(
+                            ok(world.operator.stop("all", Permit.DRY_RUN)).notices()))
+                    .doesNotContain(StatusCode.CUT_NOT_USED);
+            world.applications.join("job", "clicks");
+            assertThat(Stops.result(world.operator.stop("all", Permit.CONSISTENT), "debits")
+                            .causes())
+                    .anyMatch(cause -> cause.is(StatusCode.CUT_STATE_AHEAD));
+            assertCause(ok(world.operator.stop("all")).notices(), StatusCode.CUT_NOT_USED, StatusCode.CUT_STATE_AHEAD);
+            assertThat(readable("debits")).isEqualTo(2);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aTransactionThatStaysOpenCostsOnlyItsOwnTopicTheCut(int transactionVersion) {
+        scenario(1, () -> {
+            bank = transactions.register("teller", 7_001, 0, transactionVersion);
+            bank.initialize();
+            TransactionalId job = transactions.register("job", 7_002, 0, transactionVersion);
+            job.initialize();
+            job.begin();
+            job.send(
+                    new TopicPartition("clicks", 0),
+                    world.source.log("clicks", 0),
+                    new SimpleRecord(world.nowMs(), new byte[8]));
+            startWithTransfer();
+            transfer();
+            assertCause(errors("all"), StatusCode.CUT_ABSENT, StatusCode.CUT_WAITS_FOR_TRANSACTIONS);
+
+            world.run(15_000);
+            assertCause(errors("all"), StatusCode.CUT_INCOMPLETE, StatusCode.CUT_WAITS_FOR_TRANSACTIONS);
+            assertThat(TargetWorld.codes(
+                            ok(world.operator.stop("all", Permit.DRY_RUN)).notices()))
+                    .contains(StatusCode.CUT_OMITS_TOPICS)
+                    .doesNotContain(StatusCode.CUT_NOT_USED);
+
+            job.end(true);
+            world.run(10_000);
+            assertThat(errors("all")).isEmpty();
+        });
+    }
+
+    @Test
+    void aTopicThatCannotBeStartedHoldsTheCutOnlyForAWhile() {
+        scenario(1, () -> {
+            world.configs.put("topics.include", ".*");
+            startWithTransfer();
+            world.source.hidden.put("audit", Errors.TOPIC_AUTHORIZATION_FAILED);
+            world.source.create("audit", 1);
+            bank.begin();
+            bank.send(
+                    new TopicPartition("audit", 0),
+                    world.source.log("audit", 0),
+                    new SimpleRecord(world.nowMs(), new byte[8]));
+            bank.end(true);
+            bank.awaitCompletion();
+            transfer();
+            world.run(20_000);
+            assertThat(readable("debits")).isOne();
+
+            world.run(25_000);
+            assertThat(cut().ageMs()).isLessThan(5_000);
+            assertThat(TargetWorld.codes(ok(world.operator.stop("all")).notices()))
+                    .contains(StatusCode.CUT_REACHED, StatusCode.CUT_TOPICS_TORN);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"30000, false, true", "660000, true, true", "660000, false, false"})
+    void theSecondReceiptNamesATopicThatHasMissedLaterTransactions(long pauseMs, boolean continues, boolean torn) {
+        scenario(1, () -> {
+            startWithTransfer();
+            transfer();
+            world.run(3_000);
+            ok(world.operator.stop("debits"));
+            world.run(pauseMs);
+            if (continues) {
+                transfer();
+                world.run(3_000);
+            }
+            ok(world.operator.stop("all"));
+            assertThat(Stops.receipt(world, "credits").maySkip().contains(StatusCode.CUT_TOPICS_TORN.name()))
+                    .isEqualTo(torn);
+        });
+    }
+
+    @Test
+    void aMirrorThatAsksForTheCutRefusesToDivideIt() {
+        scenario(1, () -> {
+            world.configs.put("failover.consistent", "true");
+            startWithTransfer();
+            transfer();
+            world.run(3_000);
+            assertThat(Stops.result(world.operator.stop("debits"), "debits").causes())
+                    .anyMatch(cause -> cause.is(StatusCode.CUT_WOULD_BE_SPENT));
         });
     }
 

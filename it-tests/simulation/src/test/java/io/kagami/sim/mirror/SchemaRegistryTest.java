@@ -17,6 +17,7 @@ import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.mirror.Operator.CliResult;
 import io.kagami.sim.world.Node;
+import io.kagami.sim.world.World;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.IsolationLevel;
@@ -128,6 +129,16 @@ class SchemaRegistryTest {
             assertThat(salvageSchemas().exitCode()).isZero();
             assertThat(ids()).containsExactly(1L, 10_001L, 10_002L, 2L);
             assertThat(codes(ok(append()))).contains(StatusCode.TAIL_APPENDED);
+        });
+    }
+
+    @Test
+    void aFullDiskDoesNotKeepTheIdsFromBeingSkipped() {
+        simulate("_schemas", () -> {
+            world.world.node(1).data().leaveFree(World.FLOOR_BYTES - 1);
+            world.run(15_000);
+            assertThat(codes(failOver().notices())).doesNotContain(StatusCode.REGISTRY_NOT_READY);
+            assertThat(ids()).containsExactly(1L, 10_001L);
         });
     }
 

@@ -92,7 +92,7 @@ public enum Invariant {
     HONEST_RECEIPT,
     /**
      * After a failover whose receipt has a cut, each transaction and its offsets are visible whole or not at all, and only with their input. What was
-     * truncated is salvaged. A refused one stops nothing.
+     * truncated is salvaged, and no {@code read_committed} consumer could read it unless the cut was old. A refused one stops nothing.
      */
     CONSISTENT_CUT,
     /** A dry run changes nothing, and if nothing else does, the command has the same result. */

@@ -62,6 +62,9 @@ final class CutKeeper {
     private static final int ROUNDS_PER_HOLD = 4;
     /** The longest time between two discoveries while the cut waits for the same partitions. */
     private static final long DISCOVERY_MS = 10_000;
+    /** How long the first cut of all topics waits for a transaction that is open in some. */
+    private static final long OPEN_TRANSACTION_MS = 10_000;
+
     /** The pause after a cause that only a change on the source removes. */
     private static final long BLOCKED_MS = 5_000;
 
@@ -308,12 +311,17 @@ final class CutKeeper {
         ToLongFunction<PartitionName> starts = current.tracker().sourceStarts();
         Optional<ProvenCut> cut = state instanceof Tracking ? current.tracker().takeCut(whole) : Optional.empty();
         if (cut.isEmpty()) {
+            // A stored cut of all topics is better than a new one of some, until it is too old to be used.
+            if (stored.header().isEmpty() || !isRecent()) {
+                current.tracker().leaveOpenTopics(OPEN_TRANSACTION_MS);
+            }
             sourceStarts = stored.header().isEmpty() ? starts : sourceStarts;
             return CompletableFuture.completedFuture(null);
         }
         state = state.withContinued(false);
         Set<String> topicsBefore = stored.topics().keySet();
         long inputsBefore = stored.inputAdditions();
+        boolean reveals = reveals(cut.get());
         return stored.replace(
                         cut.get(), current.members().scope(), current.groupFilter(), whole, () -> !inUse.getAsBoolean())
                 .thenAccept(written -> {
@@ -326,12 +334,25 @@ final class CutKeeper {
                         stalledMs = cut.get().atMs() > provenAtMs ? 0 : stalledMs;
                         provenAtMs = cut.get().atMs();
                         // Nothing holds retention for these yet, and the source may end before the next periodic holds.
-                        if (stored.inputAdditions() > inputsBefore
+                        if (reveals
+                                || stored.inputAdditions() > inputsBefore
                                 || !topicsBefore.containsAll(stored.topics().keySet())) {
                             updateHolds(false);
                         }
                     }
                 });
+    }
+
+    /** Whether readers may be waiting for transactions that this cut keeps, and the stored one does not. */
+    private boolean reveals(ProvenCut cut) {
+        return cut.standings().entrySet().stream()
+                .filter(topic -> topic.getValue().transactional())
+                .map(Map.Entry::getKey)
+                .anyMatch(name -> stored.topics().containsKey(name)
+                        && !stored.topics()
+                                .get(name)
+                                .partitions()
+                                .equals(cut.topics().get(name)));
     }
 
     static String groupFilter(Map<MirrorKey, List<String>> filters) {
@@ -473,7 +494,13 @@ final class CutKeeper {
         return new CutHold(
                 cut.stableOffset(),
                 Math.min(cut.endOffset(), input.getOrDefault(at, Long.MAX_VALUE)),
-                Math.min(cut.endOffset(), sourceStarts.applyAsLong(at)));
+                Math.min(cut.endOffset(), sourceStarts.applyAsLong(at)),
+                isRecent());
+    }
+
+    /** The cut goes on aging in an outage, but nothing is copied beyond it then. */
+    private boolean isRecent() {
+        return stored.ageMs() - source.silentMs() <= CutHold.READ_DELAY_MS_MAX;
     }
 
     /** Ends the session if it has passed the offset, and deletes the stored cut if that includes it. */

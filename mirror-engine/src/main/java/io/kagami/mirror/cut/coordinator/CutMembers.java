@@ -17,6 +17,7 @@ import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.source.TopicListing;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.status.StatusCode;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,9 @@ final class CutMembers {
     private static final long GONE_MS = 30_000;
 
     private static final long LISTING_MS = 600_000;
+    /** Commits wait this long for a topic that the mirror selects, but may be unable to start. */
+    private static final long ABSENT_MS = 30_000;
+
     private static final int MISSED_MAX = 100;
     /** A missed topic is named for this long, and then for as long as it may still be mirrored. */
     private static final long MISSED_MS = 600_000;
@@ -68,6 +72,8 @@ final class CutMembers {
     private final Set<String> added = new TreeSet<>();
     /** The expected topics that the last metadata has lacked. */
     private Set<String> unknown = Set.of();
+
+    private final Map<String, Long> absentSinceMs = new HashMap<>();
 
     private NewTopics newTopics = NewTopics.NONE;
     private List<LocalTopic> locals;
@@ -108,6 +114,9 @@ final class CutMembers {
             }
         }
         stored.missedTopics().forEach(this::onMissed);
+        stored.topics().keySet().stream()
+                .filter(name -> stored.isTransactional(name) && hasFailedOver(name))
+                .forEach(this::onMissed);
         apply(topics, metadata);
     }
 
@@ -270,6 +279,27 @@ final class CutMembers {
         }
     }
 
+    /** A transaction has written to the topic, or has consumed it. If that has failed over without the others, it lacks its part. */
+    void onTransaction(String topic) {
+        if (!members.containsKey(topic) && hasFailedOver(topic)) {
+            boolean named = missed.containsKey(topic);
+            onMissed(topic);
+            if (!named) {
+                suspect();
+                updateScope();
+            }
+        }
+    }
+
+    private boolean hasFailedOver(String name) {
+        return mirror.cluster()
+                .topic(name)
+                .filter(topic -> mirror.name().equals(topic.mirror())
+                        && !topic.role().isMirrored()
+                        && topic.role().lastStop().isConsistent())
+                .isPresent();
+    }
+
     private void onMissed(String topic) {
         missed.put(topic, mirror.executor().elapsedMs() + MISSED_MS);
     }
@@ -402,11 +432,16 @@ final class CutMembers {
         return Copying.ACTIVE;
     }
 
-    /** Ends the wait for the topics that have been excluded, or that two refreshes in a row have lacked. */
+    /** Ends the wait for the topics that have been excluded, that two refreshes in a row have lacked, or that are still not mirrored. */
     private void abandonAbsentTopics(ClusterMetadata metadata) {
         Set<String> absent = absentTopics();
+        long nowMs = mirror.executor().elapsedMs();
+        absentSinceMs.keySet().retainAll(absent);
+        absent.forEach(topic -> absentSinceMs.putIfAbsent(topic, nowMs));
         List<String> abandoned = absent.stream()
-                .filter(topic -> !isExpected(topic) || (unknown.contains(topic) && lacks(metadata, topic)))
+                .filter(topic -> !isExpected(topic)
+                        || (unknown.contains(topic) && lacks(metadata, topic))
+                        || nowMs - absentSinceMs.get(topic) >= ABSENT_MS)
                 .toList();
         unknown = absent.stream().filter(topic -> lacks(metadata, topic)).collect(Collectors.toSet());
         remove(abandoned);

@@ -1,6 +1,9 @@
 package io.kagami.mirror.cut.coordinator;
 
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.cut.core.CutHold;
 import io.kagami.mirror.cut.core.CutPlan;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.LossText;
 import io.kagami.protocol.status.Notice;
@@ -17,6 +20,7 @@ import java.util.function.ToLongFunction;
  *
  * @param refusal null if it is possible; otherwise the other components say nothing
  * @param counted see {@link ProvenCut#counted}
+ * @param running the transactional groups that have members on this cluster
  */
 public record CutReview(
         Notice refusal,
@@ -24,9 +28,23 @@ public record CutReview(
         boolean counted,
         Map<String, List<CutPlan>> plans,
         List<Notice> warnings,
-        Set<Long> producersWithOffsets) {
+        Set<Long> producersWithOffsets,
+        List<String> running) {
     static CutReview refused(Notice refusal) {
-        return new CutReview(refusal, -1, false, Map.of(), List.of(), Set.of());
+        return new CutReview(refusal, -1, false, Map.of(), List.of(), Set.of(), List.of());
+    }
+
+    /**
+     * Present if an application on this cluster may have read transactions that the failover drops. Readers wait only for a cut that is not far behind.
+     *
+     * @param silentMs since the source's last response
+     */
+    public Optional<Notice> readBeyond(long silentMs) {
+        return running.isEmpty()
+                        || ageMs - silentMs <= CutHold.READ_DELAY_MS_MAX
+                        || sum(plans.keySet(), CutPlan::commits) == 0
+                ? Optional.empty()
+                : Optional.of(StatusCode.CUT_STATE_AHEAD.of(Texts.named(running, Printable::of)));
     }
 
     private long sum(String topic, ToLongFunction<CutPlan> figure) {

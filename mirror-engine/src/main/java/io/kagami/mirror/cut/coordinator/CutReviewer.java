@@ -15,7 +15,6 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.mirror.sync.covered.CutOffsetReset;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
-import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -103,7 +102,8 @@ record CutReviewer(
             return CompletableFuture.completedFuture(CutReview.refused(refusal.get()));
         }
         List<LocalTopic> inside = topics.stream().filter(selection::isInside).toList();
-        List<LocalTopic> others = request.byDefault() ? List.of() : selection.remaining(topics);
+        boolean mayDivide = request.byDefault() && (forced || mirror.config().cutPolicy() != CutPolicy.ALWAYS);
+        List<LocalTopic> others = mayDivide ? List.of() : selection.remaining(topics);
         return plans(inside)
                 .thenCompose(plans ->
                         division(inside, plans, others, forced).thenApply(divided -> Map.entry(plans, divided)))
@@ -127,7 +127,8 @@ record CutReviewer(
                                     stored.header().orElseThrow().counted(),
                                     plans,
                                     warnings(topics, groups),
-                                    stored.producersWithOffsets()));
+                                    stored.producersWithOffsets(),
+                                    groups.running()));
                 });
     }
 
@@ -144,9 +145,6 @@ record CutReviewer(
             warnings.addAll(caveats.behind());
         }
         Optional.ofNullable(groups.problem()).ifPresent(warnings::add);
-        if (!groups.running().isEmpty()) {
-            warnings.add(StatusCode.CUT_STATE_AHEAD.of(Texts.named(groups.running(), Printable::of)));
-        }
         if (!groups.unset().isEmpty()) {
             warnings.add(StatusCode.CUT_GROUPS_UNSET.of(groups.unset()));
         }

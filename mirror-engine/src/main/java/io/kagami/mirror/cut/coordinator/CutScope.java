@@ -16,7 +16,7 @@ import org.apache.kafka.common.protocol.Errors;
  * The topics about which a cut says something.
  *
  * @param topics the mirrored ones, whether they are inside the cut or not
- * @param missed the last topics that kept transactions have used, and that were deleted or excluded before they were mirrored
+ * @param missed the last topics that kept transactions have used, and that were never mirrored or have failed over
  * @param undiscovered topics with partitions that the cut lacks, and that can have the output of its plain offsets
  */
 record CutScope(List<Topic> topics, NewTopics newTopics, List<String> missed, List<String> undiscovered) {

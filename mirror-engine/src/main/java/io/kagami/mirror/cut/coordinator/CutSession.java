@@ -537,6 +537,9 @@ final class CutSession {
         Piece piece = InternalBatches.piece(batch);
         requirePresent(members.states(), piece != null);
         tracker.onOffsets(at, batch.lastOffset() + 1, piece, records);
+        if (piece != null) {
+            records.values().forEach(record -> members.onTransaction(record.at().topic()));
+        }
         commits.onBatch(at, piece, records.values());
     }
 
@@ -568,6 +571,7 @@ final class CutSession {
                 batch -> InternalBatches.states(mirror.internalRecords(), batch, (state, offset) -> {
                     requirePresent(members.offsets(), commitsOffsets(state));
                     require(tracker.onState(at.partition(), offset, state, nowMs));
+                    state.partitions().forEach(listed -> members.onTransaction(listed.topic()));
                 }));
     }
 

@@ -126,7 +126,7 @@ final class SchemaIdSkip {
         ids.reservations(SchemaIds.SKIPPED_BY_DEFAULT, position.stoppedAtMs())
                 .forEach(record -> batch.append(record.timestamp(), record.key(), record.value(), List.of()));
         return mirror.flow()
-                .retry(RETRY_MS, () -> closed.append(log, batch.build(), 0))
+                .retry(RETRY_MS, () -> mirror.local().appendOwn(id, log.endOffset(), batch.build()))
                 .thenRun(() -> Failpoint.reached("stop:schema-ids-written"));
     }
 

@@ -119,7 +119,7 @@ public final class Assessor {
         return cuts.review(
                 first.admitted(),
                 new CutRequest(options.isForced(), options.leavesModeOpen()),
-                review -> needsFlag(first.admitted(), review, statuses, options),
+                review -> objection(first.admitted(), review, statuses, options),
                 review -> {
                     if (review.refusal() == null) {
                         return withGaps.apply(first.with(review).warn(review.warnings()));
@@ -164,13 +164,11 @@ public final class Assessor {
     }
 
     /**
-     * Only the flag discards many copied records. The cut goes on aging in an outage, but nothing is copied after the source's last response.
+     * Only the flag discards many copied records, and nothing discards what a running application has read. The cut goes on aging in an outage, but
+     * nothing is copied after the source's last response.
      */
-    private Optional<Notice> needsFlag(
+    private Optional<Notice> objection(
             List<LocalTopic> topics, CutReview review, StatusSnapshot statuses, FailoverOptions options) {
-        if (options.isConsistent() && !options.hasStoredMode()) {
-            return Optional.empty();
-        }
         lags.observe(statuses);
         long silentMs = topics.stream()
                 .flatMap(topic -> mirror.partitionsOf(topic).stream())
@@ -182,7 +180,9 @@ public final class Assessor {
         List<CutPlan> plans =
                 review.plans().values().stream().flatMap(List::stream).toList();
         return FailoverChoice.needsFlag(plans, review.ageMs() - silentMs)
-                .map(refusal -> refusal.with("salvage", mirror.config().salvage()));
+                .filter(refusal -> !options.isConsistent() || options.hasStoredMode())
+                .map(refusal -> refusal.with("salvage", mirror.config().salvage()))
+                .or(() -> review.readBeyond(Math.min(silentMs, source.silentMs())));
     }
 
     /** Assesses a stop of mirrored topics, and changes nothing. */

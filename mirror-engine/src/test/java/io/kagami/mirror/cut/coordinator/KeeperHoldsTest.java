@@ -20,7 +20,11 @@ class KeeperHoldsTest {
 
     private void assertHold(long compactionOffset, long retentionOffset, long startOffset) {
         assertThat(lastHolds().get(TOPIC_ID))
-                .containsExactly(new CutHold(compactionOffset, retentionOffset, startOffset));
+                .containsExactly(new CutHold(
+                        compactionOffset,
+                        retentionOffset,
+                        startOffset,
+                        node.cutOffset().isPresent()));
     }
 
     @Test

@@ -170,7 +170,8 @@ public final class FetchReader {
     private static Found readLog(
             Wanted wanted, Partition partition, boolean committed, int bytesMax, boolean atLeastOne) {
         LogView view = partition.view();
-        Watermarks marks = partition.watermarks(view);
+        long limit = committed ? partition.committedReadLimit() : Partition.NO_LIMIT;
+        Watermarks marks = partition.watermarks(view).stableBelow(limit, view.startOffset());
         long offset = wanted.offset();
         PartitionData data = new PartitionData()
                 .setPartitionIndex(wanted.key().partition())
@@ -199,7 +200,7 @@ public final class FetchReader {
         if (offset < view.startOffset() || offset > view.endOffset()) {
             return failed(wanted, partition, Errors.OFFSET_OUT_OF_RANGE);
         }
-        long upper = committed ? marks.lastStable() : marks.high();
+        long upper = committed ? Math.min(marks.lastStable(), limit) : marks.high();
         if (offset >= upper || (bytesMax <= 0 && !atLeastOne)) {
             return new Found(data, partition, 0, () -> false, marks.high());
         }

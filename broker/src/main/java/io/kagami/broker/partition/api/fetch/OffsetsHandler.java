@@ -126,7 +126,8 @@ public final class OffsetsHandler {
         }
         if (wanted.timestamp() != EARLIEST
                 && wanted.timestamp() != EARLIEST_LOCAL
-                && !found.get().watermarksAreCurrent()) {
+                && (!found.get().watermarksAreCurrent()
+                        || (committed && found.get().committedReadLimit() == Partition.UNKNOWN_LIMIT))) {
             // The result could be lower than one that the previous leader gave (KIP-207).
             return offsetError(
                     wanted,
@@ -171,7 +172,10 @@ public final class OffsetsHandler {
             throws IOException {
         LogView view = partition.view();
         Watermarks marks = partition.watermarks(view);
-        long end = committed ? marks.lastStable() : marks.high();
+        long end = committed
+                ? marks.stableBelow(partition.committedReadLimit(), view.startOffset())
+                        .lastStable()
+                : marks.high();
         long timestamp = wanted.timestamp();
         if (timestamp == LATEST) {
             return offset(

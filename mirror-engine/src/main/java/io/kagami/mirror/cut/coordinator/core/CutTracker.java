@@ -594,6 +594,22 @@ public final class CutTracker {
         return barrier != null && admitted != null && admitted.number() >= barrier.number();
     }
 
+    /**
+     * Takes the topics out whose open transactions have delayed the first cut for so long. The others then get theirs, and these enter it when the
+     * transactions have ended.
+     */
+    public void leaveOpenTopics(long afterMs) {
+        if (!aboveFloor
+                && floor != null
+                && barriers.get(barriers.size() - 1).readAtMs() - floor.readAtMs() >= afterMs) {
+            leave(openBelowFloor().filter(log -> !log.isOffsetsLog()));
+        }
+    }
+
+    private Stream<TrackedLog> openBelowFloor() {
+        return logs.values().stream().filter(log -> isBelowFloor(log) && log.isOpenBelow(floor.end(log)));
+    }
+
     /** Whether the cut includes the last barrier. */
     public boolean isCurrent() {
         return isProven() && admitted.number() == lastBarrier;
@@ -703,12 +719,11 @@ public final class CutTracker {
                                 StatusCode.CUT_WAITS_FOR_TOPICS,
                                 absentPartitions().stream().map(at -> at.topic() + "-" + at.partition())),
                         CutObstacle.of(StatusCode.CUT_WAITS_FOR_RECORDS, lagging(next).stream()),
-                        CutObstacle.of(StatusCode.CUT_WAITS_FOR_PAUSE, commits.uncounted().stream()),
                         CutObstacle.of(
                                 StatusCode.CUT_WAITS_FOR_TRANSACTIONS,
-                                logs.values().stream()
-                                        .filter(log ->
-                                                next == floor && isBelowFloor(log) && log.isOpenBelow(next.end(log)))),
+                                next == floor ? openBelowFloor() : Stream.empty()),
+                        // A busy producer always has a last commit that is not counted yet.
+                        CutObstacle.of(StatusCode.CUT_WAITS_FOR_PAUSE, commits.uncounted().stream()),
                         CutObstacle.of(
                                 StatusCode.CUT_WAITS_FOR_COMMITS,
                                 commits.next().stream()
