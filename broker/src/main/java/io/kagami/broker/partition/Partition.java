@@ -68,7 +68,7 @@ public interface Partition {
 
     /**
      * The offset from which {@code read_committed} clients get nothing yet, because a failover to the consistent cut could drop it. It is {@link
-     * #UNKNOWN_LIMIT} for a moment after a restart. Holds for a view that was taken before this call.
+     * #UNKNOWN_LIMIT} for a moment after the start of the node or the topic. Holds for a view that was taken before this call.
      */
     long committedReadLimit();
 

@@ -26,13 +26,16 @@ class CutReadsTest {
         assertThat(limit(0)).isEqualTo(5);
         assertThat(limit(1)).isEqualTo(9);
         assertThat(limit(2)).as("a partition that was added after the cut").isZero();
-        assertThat(reads.limit("m", new Uuid(1, 1), 0)).as("outside the cut").isEqualTo(Partition.NO_LIMIT);
+        assertThat(reads.limit("m", new Uuid(1, 1), 0))
+                .as("a topic that was started after the call")
+                .isEqualTo(Partition.UNKNOWN_LIMIT);
     }
 
     @Test
     void aHoldOfTheCleaningAloneLimitsNoReader() {
         reads.onHolds("m", Map.of(ID, List.of(new CutHold(5, 6, 2))));
-        assertThat(List.of(limit(0), limit(1))).containsOnly(Partition.NO_LIMIT);
+        assertThat(List.of(limit(0), limit(1), reads.limit("m", new Uuid(1, 1), 0)))
+                .containsOnly(Partition.NO_LIMIT);
     }
 
     @Test

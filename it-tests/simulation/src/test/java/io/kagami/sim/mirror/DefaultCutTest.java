@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
@@ -56,14 +57,18 @@ class DefaultCutTest {
         world.run(5_000);
     }
 
-    private void transfer() {
-        bank.begin();
-        for (String topic : List.of("debits", "credits")) {
-            bank.send(
+    private void begin(TransactionalId producer, String... topics) {
+        producer.begin();
+        for (String topic : topics) {
+            producer.send(
                     new TopicPartition(topic, 0),
                     world.source.log(topic, 0),
                     new SimpleRecord(world.nowMs(), new byte[8]));
         }
+    }
+
+    private void transfer() {
+        begin(bank, "debits", "credits");
         bank.end(true);
         bank.awaitCompletion();
     }
@@ -346,6 +351,37 @@ class DefaultCutTest {
     }
 
     @Test
+    void theFirstTransactionOfANewTopicWaitsForTheCutToo() {
+        scenario(1, () -> {
+            world.configs.put("topics.include", ".*");
+            startWithHalfTransfer();
+            world.source.create("fees", 1);
+            begin(bank, "fees");
+            bank.end(true);
+            world.await(
+                    "the copy",
+                    () -> world.log("fees", 0) != null && world.log("fees", 0).end() == 2);
+            assertThat(readable("fees")).isZero();
+
+            world.source.stopAll();
+            world.crash(false);
+            assertThat(readable("fees")).isZero();
+        });
+    }
+
+    @Test
+    void anotherImplementationHidesTheInternalTopicsThatItLacks() {
+        scenario(1, () -> {
+            transfer();
+            world.source.versionsMax.put(ApiKeys.WRITE_TXN_MARKERS, -1);
+            world.source.hidden.put(Transactions.STATES, Errors.UNKNOWN_TOPIC_OR_PARTITION);
+            world.startMirror();
+            world.run(5_000);
+            assertCause(errors("all"), StatusCode.CUT_ABSENT, StatusCode.CUT_TOPIC_HIDDEN);
+        });
+    }
+
+    @Test
     void recordsWithoutTransactionsDoNotWaitForTheCut() {
         scenario(1, () -> {
             world.source.holes = 0;
@@ -392,11 +428,10 @@ class DefaultCutTest {
             bank.initialize();
             TransactionalId job = transactions.register("job", 7_002, 0, transactionVersion);
             job.initialize();
-            job.begin();
-            job.send(
-                    new TopicPartition("clicks", 0),
-                    world.source.log("clicks", 0),
-                    new SimpleRecord(world.nowMs(), new byte[8]));
+            begin(job, "clicks");
+            job.end(true);
+            job.awaitCompletion();
+            begin(job, "clicks");
             startWithTransfer();
             transfer();
             assertCause(errors("all"), StatusCode.CUT_ABSENT, StatusCode.CUT_WAITS_FOR_TRANSACTIONS);
@@ -407,6 +442,9 @@ class DefaultCutTest {
                             ok(world.operator.stop("all", Permit.DRY_RUN)).notices()))
                     .contains(StatusCode.CUT_OMITS_TOPICS)
                     .doesNotContain(StatusCode.CUT_NOT_USED);
+            assertThat(readable("clicks"))
+                    .as("outside the cut, only the open transaction holds readers")
+                    .isOne();
 
             job.end(true);
             world.run(10_000);
@@ -421,11 +459,7 @@ class DefaultCutTest {
             startWithTransfer();
             world.source.hidden.put("audit", Errors.TOPIC_AUTHORIZATION_FAILED);
             world.source.create("audit", 1);
-            bank.begin();
-            bank.send(
-                    new TopicPartition("audit", 0),
-                    world.source.log("audit", 0),
-                    new SimpleRecord(world.nowMs(), new byte[8]));
+            begin(bank, "audit");
             bank.end(true);
             bank.awaitCompletion();
             transfer();

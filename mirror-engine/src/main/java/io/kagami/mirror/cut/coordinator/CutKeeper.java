@@ -19,6 +19,7 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceSecurity;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
@@ -35,7 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -232,6 +233,7 @@ final class CutKeeper {
         return source.mirrors()
                 .refresh()
                 .thenCompose(refreshed -> CutMembers.read(mirror, source, stored))
+                .thenCompose(members -> findHidden(members).thenApply(found -> members))
                 .thenCompose(members -> {
                     requireShown(members.offsets());
                     requireShown(members.states());
@@ -252,6 +254,17 @@ final class CutKeeper {
                         endSession();
                     }
                 }));
+    }
+
+    /** Only Apache Kafka is known to create its internal topics for their first user. */
+    private CompletableFuture<?> findHidden(CutMembers members) {
+        List<String> missing = Stream.of(members.offsets(), members.states())
+                .filter(internal -> internal.isMissing() && !hidden.contains(internal.name()))
+                .map(CutScope.Topic::name)
+                .toList();
+        return missing.isEmpty()
+                ? CompletableFuture.completedFuture(null)
+                : new SourceSecurity(source).isKafka().thenAccept(kafka -> hidden.addAll(kafka ? List.of() : missing));
     }
 
     /** A cut from a pause between two transactions would never advance, and would only hold back retention. */
@@ -312,7 +325,7 @@ final class CutKeeper {
         Optional<ProvenCut> cut = state instanceof Tracking ? current.tracker().takeCut(whole) : Optional.empty();
         if (cut.isEmpty()) {
             // A stored cut of all topics is better than a new one of some, until it is too old to be used.
-            if (stored.header().isEmpty() || !isRecent()) {
+            if (!isRecent()) {
                 current.tracker().leaveOpenTopics(OPEN_TRANSACTION_MS);
             }
             sourceStarts = stored.header().isEmpty() ? starts : sourceStarts;
@@ -456,51 +469,14 @@ final class CutKeeper {
     }
 
     private CompletableFuture<Void> sendHolds(boolean releasesStarts) {
-        Map<Uuid, List<CutHold>> holds = holds(releasesStarts);
+        Map<Uuid, List<CutHold>> holds =
+                new CutHolds(mirror, selection, state.session(), sourceStarts, isRecent()).byTopic(releasesStarts);
         return leaders.callAll(peer -> peer.hold(holds));
     }
 
-    /** Before the first cut, no deletion may overtake the scans, and compaction stays where the session began. */
-    private Map<Uuid, List<CutHold>> holds(boolean releasesStarts) {
-        CutSession session = state.session();
-        Map<Uuid, List<CutHold>> holds = new HashMap<>();
-        for (CutScope.Topic topic : session == null
-                ? List.<CutScope.Topic>of()
-                : session.members().scope().topics()) {
-            if (session.tracker().topics().isOutside(topic.name())) {
-                continue;
-            }
-            holds.put(
-                    topic.topicId(),
-                    topic.all().stream()
-                            .map(at -> new CutHold(
-                                    session.startOffset(at),
-                                    Long.MAX_VALUE,
-                                    releasesStarts ? Long.MAX_VALUE : sourceStarts.applyAsLong(at)))
-                            .toList());
-        }
-        Map<PartitionName, Long> input = stored.neededInput(mirror.config().cutStallMs());
-        stored.topics()
-                .forEach((name, topic) -> holds.put(
-                        topic.topicId(),
-                        IntStream.range(0, topic.partitions().size())
-                                .mapToObj(number ->
-                                        holdOf(new PartitionName(name, number), topic.partition(number), input))
-                                .toList()));
-        return holds;
-    }
-
-    private CutHold holdOf(PartitionName at, PartitionCut cut, Map<PartitionName, Long> input) {
-        return new CutHold(
-                cut.stableOffset(),
-                Math.min(cut.endOffset(), input.getOrDefault(at, Long.MAX_VALUE)),
-                Math.min(cut.endOffset(), sourceStarts.applyAsLong(at)),
-                isRecent());
-    }
-
-    /** The cut goes on aging in an outage, but nothing is copied beyond it then. */
+    /** Whether a cut is stored, and close to the source. It goes on aging in an outage, but nothing is copied beyond it then. */
     private boolean isRecent() {
-        return stored.ageMs() - source.silentMs() <= CutHold.READ_DELAY_MS_MAX;
+        return stored.header().isPresent() && stored.ageMs() - source.silentMs() <= CutHold.READ_DELAY_MS_MAX;
     }
 
     /** Ends the session if it has passed the offset, and deletes the stored cut if that includes it. */

@@ -15,6 +15,9 @@ public record CutHold(long compactionOffset, long retentionOffset, long startOff
     public static final CutHold NONE = new CutHold(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE);
     public static final CutHold ALL = new CutHold(0, 0, 0);
 
+    /** For a topic that is newer than the cut, which drops all its transactions. */
+    public static final CutHold NEW = new CutHold(0, Long.MAX_VALUE, Long.MAX_VALUE, true);
+
     /** It limits only the cleaning. */
     public CutHold(long compactionOffset, long retentionOffset, long startOffset) {
         this(compactionOffset, retentionOffset, startOffset, false);
