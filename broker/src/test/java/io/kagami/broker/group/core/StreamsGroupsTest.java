@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.LeaveGroupResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
@@ -104,6 +105,15 @@ class StreamsGroupsTest {
         assertThat(driver.committed("g").committedOffset()).isEqualTo(-1);
         driver.endTransaction(1, true);
         assertThat(driver.committed("g").committedOffset()).isEqualTo(5);
+    }
+
+    @Test
+    void aMemberThatAFailoverHasRemovedCannotCommit() {
+        int epoch = ok(join("a", STATELESS)).memberEpoch();
+        driver.ask(LeaveGroupResponseData.class, (shard, token, now) -> shard.onEviction(token, "g", now));
+        driver.restart();
+        assertThat(commit("a", epoch, 0, new Outcome.Producer(1, (short) 0))).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
+        assertThat(state()).isEqualTo("Empty");
     }
 
     @Test

@@ -173,10 +173,14 @@ public final class CutOffsetReset {
 
     /** The transactional groups that have members for these topics. */
     private List<String> activeGroups() {
+        return transactionalGroups(row ->
+                !blocked.containsKey(row.group()) && standing(row).subscribed().contains(row.topic()));
+    }
+
+    private List<String> transactionalGroups(Predicate<Row> which) {
         return cut.keySet().stream()
-                .filter(row -> isTransactional(row)
-                        && !blocked.containsKey(row.group())
-                        && standing(row).subscribed().contains(row.topic()))
+                .filter(this::isTransactional)
+                .filter(which)
                 .map(Row::group)
                 .distinct()
                 .sorted()
@@ -402,13 +406,7 @@ public final class CutOffsetReset {
     }
 
     private Optional<Notice> transactional(StatusCode code, Predicate<Row> which) {
-        List<String> groups = cut.keySet().stream()
-                .filter(this::isTransactional)
-                .filter(which)
-                .map(Row::group)
-                .distinct()
-                .sorted()
-                .toList();
+        List<String> groups = transactionalGroups(which);
         return groups.isEmpty() ? Optional.empty() : Optional.of(code.of(Texts.named(groups, this::name)));
     }
 

@@ -104,10 +104,6 @@ public record DrainState(
         return new DrainState(times, next, nextTopics, last, nextRound, failures, switchDeadlineMs);
     }
 
-    public DrainState afterRound(DrainRound observed, long nowMs) {
-        return afterRound(observed, Ties.NONE, nowMs);
-    }
-
     /** @param ties as of the last sync */
     public DrainState afterRound(DrainRound observed, Ties ties, long nowMs) {
         Map<String, List<Notice>> waiting = new HashMap<>();

@@ -40,7 +40,7 @@ class DrainStateTest {
     }
 
     private void round(long atMs, Topic... topics) {
-        state = state.afterRound(new DrainRound(List.of(topics), atMs), atMs);
+        state = state.afterRound(new DrainRound(List.of(topics), atMs), Ties.NONE, atMs);
     }
 
     private void sync(Map<String, List<Notice>> failures) {
