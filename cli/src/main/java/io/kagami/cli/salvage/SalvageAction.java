@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -43,7 +44,6 @@ import picocli.CommandLine.Parameters;
         footer = {"  kagami mirrors salvage prod --topics all --append"})
 public final class SalvageAction extends MirrorAction {
     private static final Duration REQUEST_TIME = Duration.ofMinutes(3);
-    private static final String APPENDED = "Appended the tails of";
 
     @Parameters(index = "0", paramLabel = MIRROR_LABEL)
     private String mirror;
@@ -109,7 +109,7 @@ public final class SalvageAction extends MirrorAction {
                         preview.topics().stream().map(SalvageAction::asCount).toList(), preview.warnings());
                 MirrorResult result = MirrorResult.ofTopics(this, mirror, true).asPlan();
                 if (dryRun || preview.topics().stream().allMatch(topic -> topic.errorCode() != 0)) {
-                    return result.print(counted, APPENDED);
+                    return printAppended(result, counted);
                 }
                 result.printPreview(counted);
                 Confirmation.ask(
@@ -121,9 +121,30 @@ public final class SalvageAction extends MirrorAction {
         }
         List<TopicResult> totals =
                 results.values().stream().map(this::withTotal).toList();
-        return MirrorResult.ofTopics(this, mirror, false)
-                .asPlan()
-                .print(new MirrorResponse((short) 0, null, totals, List.of()), APPENDED);
+        return printAppended(
+                MirrorResult.ofTopics(this, mirror, false).asPlan(),
+                new MirrorResponse((short) 0, null, totals, List.of()));
+    }
+
+    /** The topics that have got no record have a sentence of their own. */
+    private int printAppended(MirrorResult result, MirrorResponse response) {
+        Map<Boolean, List<TopicResult>> unchanged =
+                response.topics().stream().collect(Collectors.partitioningBy(SalvageAction::isUnchanged));
+        String appended = "Appended the tails of";
+        if (json || unchanged.get(true).isEmpty()) {
+            return result.print(response, appended);
+        }
+        int exitCode = result.print(response.with(unchanged.get(true), response.warnings()), "Appended nothing to");
+        return unchanged.get(false).isEmpty()
+                ? exitCode
+                : result.print(response.with(unchanged.get(false), List.of()), appended);
+    }
+
+    /** A dry run that has not reached the end of a tail may still find records. */
+    static boolean isUnchanged(TopicResult result) {
+        return result.errorCode() == 0
+                && value(result, "records").orElse(0L) == 0
+                && result.causes().stream().noneMatch(cause -> cause.values().containsKey("bound"));
     }
 
     /** A dry run counts for a few seconds. */
