@@ -41,7 +41,15 @@ record AclCopy(Side source, Side target) {
         /** It refuses topics that would be more open on the target. */
         GUARD,
         /** It only reports the differences. */
-        COMPARE
+        COMPARE;
+
+        /** @param addsTopics whether the plan has a topic that the move does not have yet */
+        static Mode of(boolean copies, boolean waived, boolean addsTopics) {
+            if (copies) {
+                return COPY;
+            }
+            return addsTopics && !waived ? GUARD : COMPARE;
+        }
     }
 
     /** The source's ACLs for these topics that the target lacks. Empty unless they are to be copied. */

@@ -28,10 +28,12 @@ final class Admission {
     private record Refusal(List<Finding> findings, int attempts, long atMs) {}
 
     private final MoveContext move;
+    private final MoveRequest request;
     private final Map<String, Refusal> refusals = new HashMap<>();
 
-    Admission(MoveContext move) {
+    Admission(MoveContext move, MoveRequest request) {
         this.move = move;
+        this.request = request;
     }
 
     /** Those whose next attempt is due. */
@@ -60,8 +62,9 @@ final class Admission {
         if (present.isEmpty()) {
             return;
         }
-        Plan plan = move.planner()
-                .plan(metadata, groups, present, state.copiesAcls() ? AclCopy.Mode.COPY : AclCopy.Mode.COMPARE, false);
+        AclCopy.Mode aclMode = AclCopy.Mode.of(
+                state.copiesAcls(), request.noAcls(), !state.topics().keySet().containsAll(present));
+        Plan plan = move.planner().plan(metadata, groups, present, aclMode, false);
         // The warnings about the whole move were printed with its plan.
         move.warn(plan.warnings().stream()
                 .filter(warning -> warning.topic() != null)

@@ -76,7 +76,7 @@ final class Copy {
         this.request = request;
         this.scope = scope;
         this.source = new SourceReader(move.source());
-        this.admission = new Admission(move);
+        this.admission = new Admission(move, request);
         this.finish = new Finish(move, source, request);
         this.finishing = request.finish();
     }

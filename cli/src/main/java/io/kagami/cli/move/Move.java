@@ -150,8 +150,8 @@ final class Move implements AutoCloseable {
                 .toList();
         boolean acls = request.acls() || state.copiesAcls();
         screen.status("Planning the move of " + Numbers.of(added.topics().size(), "topic"));
-        boolean guards = !request.noAcls() && !added.topics().isEmpty();
-        AclCopy.Mode aclMode = acls ? AclCopy.Mode.COPY : guards ? AclCopy.Mode.GUARD : AclCopy.Mode.COMPARE;
+        AclCopy.Mode aclMode =
+                AclCopy.Mode.of(acls, request.noAcls(), !added.topics().isEmpty());
         plan = move.planner().plan(added, copy.observe(added), aclTopics, aclMode, true);
         screen.plan(
                 move.source().cluster(),

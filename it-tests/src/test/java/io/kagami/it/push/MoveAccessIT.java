@@ -116,7 +116,25 @@ class MoveAccessIT {
             assertThat(MoveRun.fresh("access-plan").run(plain.split(" ")).refused())
                     .containsExactly("ACLS_MISSING");
             MoveRun.fresh("access-plan").run((plain + " --no-acls").split(" ")).is(0, "PLANNED");
+
+            aLaterTopicIsGuardedToo(source, target, "--from-config " + fromFile + " --to-config " + toFile);
         }
+    }
+
+    private static void aLaterTopicIsGuardedToo(SecuredKafka source, SecuredKafka target, String clusters)
+            throws Exception {
+        allow(source, "ALLOW mover ALL TOPIC late-*", "DENY other READ TOPIC late-b");
+        allow(target, "ALLOW mover ALL TOPIC late-*", "ALLOW other READ TOPIC late-*");
+        Fill.create(source.plaintext(), "late-a", 1, Map.of());
+        MoveRun move = MoveRun.fresh("access-later");
+        move.run((clusters + " --topics late-.* --yes").split(" ")).caughtUp();
+
+        Fill.create(source.plaintext(), "late-b", 1, Map.of());
+        assertThat(move.run("--timeout", "20s").values("errors", "code")).contains("ACLS_MISSING");
+        assertThat(MoveRun.topics(target.plaintext())).doesNotContain("late-b");
+
+        move.run("--no-acls").caughtUp();
+        assertThat(MoveRun.topics(target.plaintext())).contains("late-b");
     }
 
     private static List<String> planWarnings(String fromFile, String toFile, String topic) {
