@@ -271,6 +271,12 @@ public enum TopicKey {
             null,
             any(ConfigDef.Type.STRING),
             "Set by a mirror: the source's cleanup.policy, which limits the policy that runs when a hold ends."),
+    MIRROR_SOURCE_MIN_ISR(
+            RetentionRules.SOURCE_MIN_ISR,
+            null,
+            null,
+            any(ConfigDef.Type.STRING),
+            "Set by a mirror: the source's min.insync.replicas, for a push or an undo that creates the topic again."),
     MIRROR_SUBSTITUTES(
             RetentionRules.SUBSTITUTES,
             null,

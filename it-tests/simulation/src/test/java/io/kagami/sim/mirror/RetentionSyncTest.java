@@ -194,6 +194,16 @@ class RetentionSyncTest extends PartitionScenarios {
     }
 
     @Test
+    void aHigherMinimumIsrThanTheSourcesIsNoDifference() {
+        simulate(() -> {
+            world.source.defaults.put("min.insync.replicas", "1");
+            begin(5);
+            world.setTopicConfig("t0", "min.insync.replicas", "2");
+            assertThat(stop()).isEmpty();
+        });
+    }
+
+    @Test
     void anExcludedValueThatDiffersIsNamedBeforeAndAfterTheStop() {
         simulate(() -> {
             world.source.defaults.put("min.insync.replicas", "2");

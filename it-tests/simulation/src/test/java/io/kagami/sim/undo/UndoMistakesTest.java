@@ -63,6 +63,22 @@ class UndoMistakesTest {
     }
 
     @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTopicReturnsWithItsMinimumIsr(boolean recreated) {
+        UndoWorld.simulate(1, world -> {
+            world.mirrorTopic(Map.of("min.insync.replicas", "2"));
+            world.deleteOnSource();
+            if (recreated) {
+                world.source.create(TOPIC, PARTITIONS);
+                world.mirror.run(12_000);
+            }
+
+            ok(world.undo());
+            assertThat(world.source.configs.get(TOPIC)).containsEntry("min.insync.replicas", "2");
+        });
+    }
+
+    @ParameterizedTest
     @ValueSource(ints = {1, PARTITIONS, 5})
     @Tag("full")
     void theRecordsOfARecreatedTopicFollowTheOldOnes(int partitions) {

@@ -27,6 +27,7 @@ import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.HeldRecords;
+import io.kagami.mirror.sync.configs.core.MinIsr;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.client.admin.MetadataCalls;
@@ -191,11 +192,9 @@ final class PushPlan {
         return peers.topics().template(target, local.partitions()).thenCompose(found -> {
             Template defaults = found.orElseThrow(() -> new Refused(
                     Errors.TOPIC_ALREADY_EXISTS.code(), "the topic is being created or deleted on the target"));
-            template = orSaved(
-                    enoughReplicas(defaults.replicas()),
-                    interrupted.isPresent()
-                            ? defaults.configs()
-                            : defaults.configs().forNewTopic(peers.localConfigs(local.name())));
+            template = interrupted.isPresent()
+                    ? orSaved(defaults.replicas(), defaults.configs())
+                    : durable(defaults.replicas(), defaults.configs().forNewTopic(peers.localConfigs(local.name())));
             Map<String, String> overrides = template.configs().overrides();
             notices.add(StatusCode.PUSH_CREATES
                     .of(local.partitions(), template.replicas())
@@ -219,6 +218,25 @@ final class PushPlan {
                         target.brokers().size()));
     }
 
+    /** For a topic that would get the target's defaults. One replica more than the minimum ISR lets a broker fail. */
+    private Template durable(int defaultReplicas, TargetConfigs configs) {
+        int wanted = MinIsr.toKeep(peers.localConfigs(local.name()));
+        int replicas = Math.max(
+                enoughReplicas(defaultReplicas),
+                wanted > 1 ? Math.min(wanted + 1, target.brokers().size()) : 1);
+        int minIsr = Math.min(wanted, replicas);
+        return new Template(
+                replicas,
+                minIsr > MinIsr.of(configs.values())
+                        ? configs.withMissing(Map.of(MinIsr.KEY, Integer.toString(minIsr)))
+                        : configs);
+    }
+
+    /** Whether an undo finds a topic that a client has created anew, perhaps with the target's defaults. */
+    private boolean isReplaced() {
+        return undo && mayRecreate && earlier.isEmpty() && !target.id().equals(local.sourceTopicId());
+    }
+
     private Template orSaved(int replicas, TargetConfigs configs) {
         return interrupted
                 .map(saved -> new Template(saved.replicas(), configs.withMissing(saved.overrides())))
@@ -232,13 +250,8 @@ final class PushPlan {
                     // A push that has not restored the configs still knows the real ones.
                     DestinationConfigs own = peers.localConfigs(local.name());
                     described = configs;
-                    // A client may have created the topic anew, with the target's defaults.
-                    boolean replaced = undo
-                            && mayRecreate
-                            && earlier.isEmpty()
-                            && !target.id().equals(local.sourceTopicId());
                     template = orSaved(
-                            replaced ? enoughReplicas(target.replicas()) : target.replicas(),
+                            isReplaced() ? enoughReplicas(target.replicas()) : target.replicas(),
                             earlier.filter(push -> push.isActive() || configs.areOfPush(own))
                                     .map(push -> configs.withoutPush(push.configBaseline(), own))
                                     .orElse(configs));
@@ -455,6 +468,9 @@ final class PushPlan {
 
     private CompletableFuture<Void> recreate(Notice reason) {
         recreates = true;
+        if (isReplaced() && interrupted.isEmpty()) {
+            template = durable(template.replicas(), template.configs());
+        }
         needed.add(AclOperation.DELETE);
         notices.add(StatusCode.PUSH_RECREATES.of(reason.cause()));
         requireBrokers();

@@ -123,7 +123,9 @@ public record DestinationConfigs(
         }
         new TreeMap<>(source.values()).forEach((key, wanted) -> {
             String actual = value(key);
+            boolean moreDurable = key.equals(MinIsr.KEY) && MinIsr.parse(actual) > MinIsr.parse(wanted);
             if (EffectiveConfigs.isNoticeable(key)
+                    && !moreDurable
                     && !named.contains(key)
                     && !wanted.trim().equals(actual)) {
                 StatusCode code = excluded.test(key) ? StatusCode.CONFIG_EXCLUDED : StatusCode.CONFIG_DIFFERS;

@@ -39,7 +39,7 @@ public record EffectiveConfigs(Map<String, String> values, Set<String> overridde
 
     /** Applications notice these, but their defaults are the choice of the destination's operator. */
     private static final Set<String> REPORTED_KEYS =
-            Set.of("compression.type", "min.insync.replicas", "unclean.leader.election.enable");
+            Set.of("compression.type", MinIsr.KEY, "unclean.leader.election.enable");
 
     /** @param described every value of a DescribeConfigs result */
     public static EffectiveConfigs of(Map<String, String> described, Set<String> overridden) {

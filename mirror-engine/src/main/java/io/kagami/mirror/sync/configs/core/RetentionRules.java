@@ -31,15 +31,26 @@ public final class RetentionRules {
     /** Marker: the source's {@code cleanup.policy}, if {@link SourcePolicy} cannot infer it. It is stored from format version 10. */
     public static final String SOURCE_POLICY = "mirror.source.cleanup.policy";
 
+    /** Marker: the source's {@link MinIsr}, if it is above 1. It is stored from format version 11. */
+    public static final String SOURCE_MIN_ISR = "mirror.source.min.insync.replicas";
+
     /** Marker: lists the overrides that are {@link SubstituteConfigs}. It is stored from format version 10. */
     public static final String SUBSTITUTES = "mirror.substitute.configs";
 
     /** The internal topic configs, which are never synced. */
     public static final Set<String> MARKERS = Set.of(
-            PLACEHOLDERS, START_HELD, COMPACTION_HELD, ACCEPTED, SOURCE_POLICY, SUBSTITUTES, StartOffsets.CONFIG);
+            PLACEHOLDERS,
+            START_HELD,
+            COMPACTION_HELD,
+            ACCEPTED,
+            SOURCE_POLICY,
+            SOURCE_MIN_ISR,
+            SUBSTITUTES,
+            StartOffsets.CONFIG);
 
     /** The markers that DescribeConfigs omits, so that no tool takes them for a drift of the topic's configs. */
-    public static final Set<String> HIDDEN_MARKERS = Set.of(COMPACTION_HELD, ACCEPTED, SOURCE_POLICY, SUBSTITUTES);
+    public static final Set<String> HIDDEN_MARKERS =
+            Set.of(COMPACTION_HELD, ACCEPTED, SOURCE_POLICY, SOURCE_MIN_ISR, SUBSTITUTES);
 
     static final String POLICY = "cleanup.policy";
     private static final String RETENTION_MS = "retention.ms";
