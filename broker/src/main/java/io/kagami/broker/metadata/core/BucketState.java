@@ -41,6 +41,12 @@ public record BucketState(
             return clusterId + "." + HexFormat.of().toHexDigits(random);
         }
 
+        /** The reverse of {@link #newPrefix}. */
+        public static String clusterIdOf(String prefix) {
+            int dot = prefix.lastIndexOf('.');
+            return dot < 0 ? prefix : prefix.substring(0, dot);
+        }
+
         void write(ByteWriter out) {
             writeNotices(out.string(url).string(prefix).int64(sinceMs), reasons);
         }

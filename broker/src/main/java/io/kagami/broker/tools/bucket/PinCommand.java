@@ -5,6 +5,7 @@ import io.kagami.broker.bucket.format.Point;
 import io.kagami.broker.bucket.format.PointKey;
 import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.store.BucketException;
+import io.kagami.broker.metadata.core.BucketState.Target;
 import io.kagami.broker.tools.command.StorageTool;
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.Printable;
@@ -81,19 +82,15 @@ final class PinCommand extends BucketOptions.Pin implements BucketCommand.Subcom
     private void requireOwn(BucketSession session, String owner) throws BucketException {
         Optional<String> named = new NamedBucket(session.options()).clusterId();
         boolean own = named.isPresent()
-                ? clusterId(owner).equals(named.get())
+                ? Target.clusterIdOf(owner).equals(named.get())
                 : session.points().clusters().stream()
-                        .allMatch(other -> clusterId(other).equals(clusterId(owner)));
+                        .allMatch(other -> Target.clusterIdOf(other).equals(Target.clusterIdOf(owner)));
         if (!own) {
             throw new CommandRefused("The pin " + name + " belongs to the cluster " + Printable.of(owner)
                     + named.map(id -> ", but the server file has cluster.id=" + Printable.of(id))
                             .orElse(", and the bucket has other clusters")
                     + ". To remove it, add --cluster " + Printable.of(owner));
         }
-    }
-
-    private static String clusterId(String prefix) {
-        return prefix.replaceFirst("\\.[^.]*$", "");
     }
 
     private static String records(BucketSession session, Points.Pin pin) throws BucketException {
