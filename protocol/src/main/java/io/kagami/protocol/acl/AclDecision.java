@@ -6,6 +6,7 @@ import static org.apache.kafka.common.acl.AclOperation.DESCRIBE_CONFIGS;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
@@ -19,13 +20,18 @@ public final class AclDecision {
 
     /** @param acls those that cover the resource and apply to the principal */
     public static boolean allows(List<Acl> acls, String host, AclOperation operation) {
+        return allows(acls, host, operation, allow -> true);
+    }
+
+    /** @param counts is asked only about an ALLOW that would decide */
+    public static boolean allows(List<Acl> acls, String host, AclOperation operation, Predicate<Acl> counts) {
         boolean allowed = false;
         for (Acl acl : acls) {
             if (appliesTo(acl, operation) && AclHosts.matches(acl.host(), host)) {
                 if (acl.denies()) {
                     return false;
                 }
-                allowed = true;
+                allowed = allowed || counts.test(acl);
             }
         }
         return allowed;
@@ -42,6 +48,25 @@ public final class AclDecision {
                         .anyMatch(operation -> appliesTo(suspect, operation)
                                 && allows(destination, host, operation)
                                 && !allows(source, host, operation)));
+    }
+
+    /**
+     * Whether these ACLs let some client do what a DENY of another cluster forbids.
+     *
+     * @param acls those of all principals that cover the resource
+     */
+    public static boolean allowsDespite(Acl deny, AclOperation operation, List<Acl> acls) {
+        Stream<String> principals = deny.principal().equals(Acl.ANY_USER)
+                ? acls.stream().map(Acl::principal).distinct()
+                : Stream.of(deny.principal());
+        return principals.anyMatch(principal -> {
+            List<Acl> own = acls.stream()
+                    .filter(acl ->
+                            acl.principal().equals(principal) || acl.principal().equals(Acl.ANY_USER))
+                    .toList();
+            return hosts(List.of(deny), own)
+                    .anyMatch(host -> AclHosts.matches(deny.host(), host) && allows(own, host, operation));
+        });
     }
 
     /** The operations of producers and consumers that only the source allows from some host, as in READ/WRITE. Empty if there is none. */

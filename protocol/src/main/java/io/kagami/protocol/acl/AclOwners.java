@@ -56,10 +56,14 @@ public final class AclOwners {
      * @param sources gives the source cluster ID of a mirror, or null
      */
     public static boolean speakFor(Set<String> owners, String mirror, UnaryOperator<String> sources) {
-        if (owners.contains(MANUAL) || owners.contains(mirror)) {
+        return owners.contains(mirror) || speakForSource(owners, sources.apply(mirror), sources);
+    }
+
+    /** As {@link #speakFor}, for the data of a source cluster. Its ID is null if it is not known. */
+    public static boolean speakForSource(Set<String> owners, String source, UnaryOperator<String> sources) {
+        if (owners.contains(MANUAL)) {
             return true;
         }
-        String source = sources.apply(mirror);
         return source != null
                 && (owners.contains(deletedMirrorOf(source))
                         || owners.stream().map(sources).anyMatch(source::equals));

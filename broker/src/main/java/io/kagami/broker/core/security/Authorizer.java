@@ -11,7 +11,6 @@ import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclDecision;
 import io.kagami.protocol.acl.AclResource;
-import java.util.List;
 import java.util.Set;
 import org.apache.kafka.common.acl.AclOperation;
 
@@ -56,10 +55,8 @@ public record Authorizer(Set<String> superUsers, boolean allowIfNoAcl) {
 
     private static boolean decide(
             AclTable.Matches matches, Bounds bounds, Client client, AclOperation operation, String name) {
-        List<Acl> applying = matches.acls().stream()
-                .filter(acl -> acl.denies() || bounds.counts(acl, operation, name))
-                .toList();
-        return AclDecision.allows(applying, client.host(), operation);
+        return AclDecision.allows(
+                matches.acls(), client.host(), operation, allow -> bounds.counts(allow, operation, name));
     }
 
     /** Whether some topic name exists that the client may write to. That is enough to get a producer ID. */

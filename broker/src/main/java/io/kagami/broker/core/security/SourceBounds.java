@@ -6,7 +6,6 @@ import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclOwners;
-import io.kagami.protocol.acl.AclResource;
 import java.util.EnumSet;
 import java.util.Set;
 import org.apache.kafka.common.acl.AclOperation;
@@ -20,32 +19,44 @@ public record SourceBounds(ClusterImage image) implements Authorizer.Bounds {
     private static final Set<AclOperation> OVER_ALL_TOPICS = EnumSet.of(
             AclOperation.ALTER, AclOperation.CLUSTER_ACTION, AclOperation.DELETE, AclOperation.ALTER_CONFIGS);
 
+    /** Groups belong to no source. These rights destroy or move a group's offsets without a right on its topics. */
+    private static final Set<AclOperation> OVER_ALL_OFFSETS =
+            EnumSet.of(AclOperation.DELETE, AclOperation.ALTER_CONFIGS);
+
     @Override
     public boolean counts(Acl allow, AclOperation operation, String name) {
-        if (allow.type() == AclResource.CLUSTER) {
-            return !OVER_ALL_TOPICS.contains(operation) || speaksForAll(allow);
-        } else if (allow.type() != AclResource.TOPIC) {
-            return true;
-        }
+        return switch (allow.type()) {
+            case CLUSTER -> !OVER_ALL_TOPICS.contains(operation) || speaksForAll(owners(allow));
+            case GROUP -> !OVER_ALL_OFFSETS.contains(operation) || speaksForAll(owners(allow));
+            case TOPIC -> opens(allow, name);
+            default -> true;
+        };
+    }
+
+    private boolean opens(Acl allow, String name) {
         TopicImage topic = image.topics().get(name);
         if (topic != null && topic.mirror() != null) {
-            return speaksFor(allow, topic.mirror());
+            return AclOwners.speakFor(owners(allow), topic.mirror(), this::sourceOf);
+        } else if (topic != null && topic.formerSource() != null) {
+            return AclOwners.speakForSource(owners(allow), topic.formerSource(), this::sourceOf);
         }
         // The internal topics have the groups and transactions of all sources.
-        return !OwnTopics.contains(name) || speaksForAll(allow);
+        return !OwnTopics.contains(name) || speaksForAll(owners(allow));
     }
 
-    private boolean speaksForAll(Acl allow) {
+    private boolean speaksForAll(Set<String> owners) {
         return image.mirrors().keySet().stream()
-                .allMatch(mirror -> image.topicsOf(mirror).isEmpty() || speaksFor(allow, mirror));
+                        .allMatch(mirror ->
+                                image.topicsOf(mirror).isEmpty() || AclOwners.speakFor(owners, mirror, this::sourceOf))
+                && image.topicIndex().formerSources().stream()
+                        .allMatch(source -> AclOwners.speakForSource(owners, source, this::sourceOf));
     }
 
-    private boolean speaksFor(Acl allow, String mirror) {
-        return AclOwners.speakFor(image.security().acls().owners(allow), mirror, this::sourceOf);
+    private Set<String> owners(Acl allow) {
+        return image.security().acls().owners(allow);
     }
 
     private String sourceOf(String mirror) {
-        MirrorSpec spec = image.mirrors().get(mirror);
-        return spec == null ? null : spec.sourceClusterId();
+        return MirrorSpec.sourceOf(image.mirrors().get(mirror));
     }
 }

@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -120,12 +121,17 @@ public final class AclTable {
         return table;
     }
 
-    /** ACLs that only the deleted mirror owns go to the heir, because clients that failed over need them. The others follow their other owners. */
-    AclTable withoutMirror(String mirror, String heir) {
+    /**
+     * The deleted mirror's ACLs go to the heir, because clients that failed over need them.
+     *
+     * @param takeOver whether the remaining owners of an ACL serve those clients too, so that it follows them instead
+     */
+    AclTable withoutMirror(String mirror, String heir, Predicate<Set<String>> takeOver) {
         List<Acl> owned = List.copyOf(ownedBy(mirror));
+        AclTable rest = apply(new AclsChanged(mirror, List.of(), owned));
         List<Acl> orphans =
-                owned.stream().filter(acl -> owners(acl).size() == 1).toList();
-        return apply(new AclsChanged(heir, orphans, List.of())).apply(new AclsChanged(mirror, List.of(), owned));
+                owned.stream().filter(acl -> !takeOver.test(rest.owners(acl))).toList();
+        return rest.apply(new AclsChanged(heir, orphans, List.of()));
     }
 
     AclTable withOwners(Acl acl, Collection<String> owners) {

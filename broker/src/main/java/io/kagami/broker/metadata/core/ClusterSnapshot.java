@@ -16,7 +16,7 @@ import org.apache.kafka.common.Uuid;
 /** A whole {@link ClusterState} as bytes: {@code int16 version | fields}; sorted, so that equal states give equal bytes. */
 public final class ClusterSnapshot {
     private static final short VERSION = 13;
-    /** Does not say which mirrors are transactional. It is written while none is. */
+    /** Has neither the marks of mirrors nor the former sources of topics. It is written while there are none. */
     private static final short VERSION_12 = 12;
     /** Has no {@link BucketState}. It is written while the cluster has no backup. */
     private static final short VERSION_11 = 11;
@@ -71,7 +71,8 @@ public final class ClusterSnapshot {
     }
 
     private static short versionFor(ClusterState state) {
-        if (state.mirrors().values().stream().anyMatch(MirrorSpec::transactional)) {
+        if (state.mirrors().values().stream().anyMatch(mirror -> mirror.transactional() || mirror.paired())
+                || !state.topicIndex().formerSources().isEmpty()) {
             return VERSION;
         } else if (!state.bucket().equals(BucketState.NONE)) {
             return VERSION_12;
@@ -98,7 +99,11 @@ public final class ClusterSnapshot {
             long nextProducerId = in.int64();
             List<TopicImage> topics = in.list(() -> readTopic(in, version));
             List<MirrorSpec> mirrors = in.list(() -> new MirrorSpec(
-                    in.string(), in.string(), Map.copyOf(in.strings()), version >= VERSION && in.int8() != 0));
+                    in.string(),
+                    in.string(),
+                    Map.copyOf(in.strings()),
+                    version >= VERSION && in.int8() != 0,
+                    version >= VERSION && in.int8() != 0));
             Map<Uuid, RetiredTopic> retired = new HashMap<>();
             if (version >= VERSION_2) {
                 in.list(() -> retired.put(in.uuid(), new RetiredTopic(in.string(), in.int64(), in.int32())));
@@ -144,7 +149,7 @@ public final class ClusterSnapshot {
     private static void write(ByteWriter out, MirrorSpec mirror, short version) {
         out.string(mirror.name()).string(mirror.sourceClusterId()).strings(mirror.configs());
         if (version >= VERSION) {
-            out.int8(mirror.transactional() ? 1 : 0);
+            out.int8(mirror.transactional() ? 1 : 0).int8(mirror.paired() ? 1 : 0);
         }
     }
 
@@ -173,6 +178,9 @@ public final class ClusterSnapshot {
             out.string(topic.forwarding().stage().name())
                     .int32(topic.forwarding().namespace())
                     .int64(topic.forwarding().index());
+        }
+        if (version >= VERSION) {
+            out.string(topic.formerSource());
         }
     }
 
@@ -213,6 +221,7 @@ public final class ClusterSnapshot {
                 .withForwarding(
                         version >= VERSION_10
                                 ? new Forwarding(Forwarding.Stage.valueOf(in.string()), in.int32(), in.int64())
-                                : Forwarding.NONE);
+                                : Forwarding.NONE)
+                .withFormerSource(version >= VERSION ? in.string() : null);
     }
 }

@@ -25,19 +25,7 @@ public sealed interface ConfigRecord extends ClusterRecord {
         }
 
         static TopicImage withConfigs(TopicImage topic, Map<String, String> changes) {
-            return new TopicImage(
-                    topic.name(),
-                    topic.id(),
-                    topic.incarnation(),
-                    Change.changed(topic.configs(), changes),
-                    topic.mirror(),
-                    topic.desired(),
-                    topic.sourceTopicId(),
-                    topic.desiredIndex(),
-                    topic.permits(),
-                    topic.partitionImages(),
-                    topic.push(),
-                    topic.forwarding());
+            return topic.withConfigs(Change.changed(topic.configs(), changes));
         }
 
         @Override

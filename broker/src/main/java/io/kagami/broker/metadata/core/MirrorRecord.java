@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -208,10 +209,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
 
         @Override
         public Refusal check(ClusterState state) {
-            if (!state.brokers().supports(Feature.FORMAT_11)) {
-                return Refusal.of(Errors.UNSUPPORTED_VERSION, "This record needs the same release on every node.");
-            }
-            return state.mirrors().containsKey(mirror) ? null : ClusterRules.unknownMirror(mirror);
+            return checkMark(state, mirror);
         }
 
         @Override
@@ -227,6 +225,40 @@ public sealed interface MirrorRecord extends ClusterRecord {
         static TransactionCopied read(ByteReader in) {
             return new TransactionCopied(in.string());
         }
+    }
+
+    /** Sets {@link MirrorSpec#paired}. */
+    record PairingSet(String mirror, boolean paired) implements MirrorRecord {
+        @Override
+        public RecordType type() {
+            return RecordType.PAIRING_SET;
+        }
+
+        @Override
+        public Refusal check(ClusterState state) {
+            return checkMark(state, mirror);
+        }
+
+        @Override
+        public void apply(Change change) {
+            change.put(change.mirrors.get(mirror).withPairing(paired));
+        }
+
+        @Override
+        public void write(ByteWriter out) {
+            out.string(mirror).int8(paired ? 1 : 0);
+        }
+
+        static PairingSet read(ByteReader in) {
+            return new PairingSet(in.string(), in.int8() != 0);
+        }
+    }
+
+    private static Refusal checkMark(ClusterState state, String mirror) {
+        if (!state.brokers().supports(Feature.FORMAT_11)) {
+            return Refusal.of(Errors.UNSUPPORTED_VERSION, "This record needs the same release on every node.");
+        }
+        return state.mirrors().containsKey(mirror) ? null : ClusterRules.unknownMirror(mirror);
     }
 
     /** Topics of a source that had no ids have them now. Those that are gone, or whose id is known, change nothing. */
@@ -305,15 +337,21 @@ public sealed interface MirrorRecord extends ClusterRecord {
             String heir = source != null && change.brokers.supports(Feature.REPLICA_LOSS)
                     ? AclOwners.deletedMirrorOf(source)
                     : AclOwners.MANUAL;
-            deleteMirror(change);
+            String formerSource = change.brokers.supports(Feature.FORMAT_11) ? source : null;
+            deleteMirror(change, formerSource);
             change.operations = change.operations.replace(name, null);
-            change.security = change.security.with(change.security.acls().withoutMirror(name, heir));
+            Map<String, MirrorSpec> others = change.mirrors;
+            Predicate<Set<String>> takeOver = owners -> formerSource == null
+                    ? !owners.isEmpty()
+                    : AclOwners.speakForSource(owners, formerSource, other -> MirrorSpec.sourceOf(others.get(other)));
+            change.security = change.security.with(change.security.acls().withoutMirror(name, heir, takeOver));
         }
 
-        private void deleteMirror(Change change) {
+        private void deleteMirror(Change change, String formerSource) {
             for (TopicImage topic : change.topicIndex.topicsOf(name).values()) {
                 Set<Permit> permits = topic.flags().afterDeletionOfMirror(change.brokers.supports(Feature.ROLE_RULES));
                 change.put(withMirror(topic, null, null, Uuid.ZERO_UUID, 0, permits)
+                        .withFormerSource(formerSource)
                         .withForwarding(Forwarding.NONE)
                         .mapPartitions(partition -> partition.with(partition
                                 .mirroring()

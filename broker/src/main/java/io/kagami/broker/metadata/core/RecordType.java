@@ -107,6 +107,7 @@ enum RecordType {
     QUOTAS_SYNCED(75, QuotasSynced::read),
     MIRROR_TOPIC_DELETED(76, TopicRecord.MirrorTopicDeleted::read),
     TRANSACTION_COPIED(77, TransactionCopied::read),
+    PAIRING_SET(79, MirrorRecord.PairingSet::read),
     BUCKET_ROUND_BEGUN(80, BucketRecord.RoundBegun::read),
     BUCKET_TARGET_SET(81, BucketRecord.TargetSet::read),
     BUCKET_HEADS_COMMITTED(82, BucketRecord.HeadsCommitted::read),

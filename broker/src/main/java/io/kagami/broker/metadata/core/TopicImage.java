@@ -26,6 +26,7 @@ import org.apache.kafka.common.Uuid;
  * @param permits what the operator allowed with that record
  * @param partitionImages by partition number
  * @param push null unless the topic has been pushed since it was last mirrored
+ * @param formerSource the source cluster ID of the deleted mirror that it belonged to; null if there is none, or it has a mirror again
  * @param role replaced by the role that the other fields imply, and kept because deriving it visits the partitions of a stopped topic. Only the
  *     records and codecs of this package may combine those fields.
  */
@@ -42,6 +43,7 @@ public record TopicImage(
         List<PartitionImage> partitionImages,
         Push push,
         Forwarding forwarding,
+        String formerSource,
         TopicRole role) {
     public TopicImage {
         configs = OwnTopics.settings(name, configs);
@@ -77,6 +79,7 @@ public record TopicImage(
                 partitionImages,
                 push,
                 forwarding,
+                null,
                 null);
     }
 
@@ -141,38 +144,31 @@ public record TopicImage(
     }
 
     TopicImage withPartitions(List<PartitionImage> changed) {
-        return new TopicImage(
-                name,
-                id,
-                incarnation,
-                configs,
-                mirror,
-                desired,
-                sourceTopicId,
-                desiredIndex,
-                permits,
-                changed,
-                push,
-                forwarding);
+        return with(configs, changed, push, forwarding, formerSource);
+    }
+
+    TopicImage withConfigs(Map<String, String> changed) {
+        return with(changed, partitionImages, push, forwarding, formerSource);
     }
 
     TopicImage withPush(Push changed) {
-        return new TopicImage(
-                name,
-                id,
-                incarnation,
-                configs,
-                mirror,
-                desired,
-                sourceTopicId,
-                desiredIndex,
-                permits,
-                partitionImages,
-                changed,
-                forwarding);
+        return with(configs, partitionImages, changed, forwarding, formerSource);
     }
 
     TopicImage withForwarding(Forwarding changed) {
+        return with(configs, partitionImages, push, changed, formerSource);
+    }
+
+    TopicImage withFormerSource(String changed) {
+        return with(configs, partitionImages, push, forwarding, changed);
+    }
+
+    private TopicImage with(
+            Map<String, String> configs,
+            List<PartitionImage> partitions,
+            Push push,
+            Forwarding forwarding,
+            String formerSource) {
         return new TopicImage(
                 name,
                 id,
@@ -183,9 +179,11 @@ public record TopicImage(
                 sourceTopicId,
                 desiredIndex,
                 permits,
-                partitionImages,
+                partitions,
                 push,
-                changed);
+                forwarding,
+                formerSource,
+                null);
     }
 
     TopicImage mapPartitions(UnaryOperator<PartitionImage> change) {

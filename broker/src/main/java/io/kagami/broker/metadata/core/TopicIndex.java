@@ -15,6 +15,7 @@ public final class TopicIndex {
     private static final int UNASSIGNED = Integer.MIN_VALUE;
 
     private ChunkedMap<String, ChunkedMap<String, TopicImage>> byMirror = ChunkedMap.empty();
+    private ChunkedMap<String, Integer> formerSources = ChunkedMap.empty();
     private ChunkedMap<String, Boolean> irregular = ChunkedMap.empty();
     private ChunkedMap<String, Boolean> unreplicated = ChunkedMap.empty();
     private ChunkedMap<Integer, Integer> replicas = ChunkedMap.empty();
@@ -29,6 +30,11 @@ public final class TopicIndex {
 
     Map<String, TopicImage> topicsOf(String mirror) {
         return byMirror.getOrDefault(mirror, ChunkedMap.empty());
+    }
+
+    /** The {@link TopicImage#formerSource}s of all topics. */
+    public Set<String> formerSources() {
+        return formerSources.keySet();
     }
 
     /** The number of partitions that are {@link PartitionImage#hostedBy} the broker. */
@@ -57,6 +63,7 @@ public final class TopicIndex {
         List<PartitionImage> now = after == null ? List.of() : after.partitionImages();
         TopicIndex next = new TopicIndex();
         next.byMirror = byMirrorAfter(before, after);
+        next.formerSources = counted(counted(formerSources, before, -1), after, 1);
         next.partitions = partitions - old.size() + now.size();
         next.replicas = replicas;
         next.preferred = preferred;
@@ -78,6 +85,15 @@ public final class TopicIndex {
         next.irregular = anyIrregular ? irregular.with(name, true) : irregular.without(name);
         next.unreplicated = anyUnreplicated ? unreplicated.with(name, true) : unreplicated.without(name);
         return next;
+    }
+
+    private static ChunkedMap<String, Integer> counted(
+            ChunkedMap<String, Integer> sources, TopicImage topic, int change) {
+        if (topic == null || topic.formerSource() == null) {
+            return sources;
+        }
+        int count = sources.getOrDefault(topic.formerSource(), 0) + change;
+        return count == 0 ? sources.without(topic.formerSource()) : sources.with(topic.formerSource(), count);
     }
 
     private static boolean isIrregular(PartitionImage partition) {

@@ -42,6 +42,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What metadata version 3 adds, and that a log written with version 2 keeps its meaning. */
 class MetadataVersionTest {
@@ -169,6 +170,39 @@ class MetadataVersionTest {
         assertThat(read.topics()).isEqualTo(state.topics());
         assertThat(read.topics().get("t").partition(0).mirroring())
                 .isEqualTo(new Mirroring(true, false, -1, Map.of(), null));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTopicKeepsTheSourceOfItsDeletedMirrorOnlyAfterTheUpgrade(boolean upgraded) {
+        Uuid id = new Uuid(7, 7);
+        assertThat(register(1, upgraded ? Registration.VERSION : Registration.VERSION - 1))
+                .isEmpty();
+        Stream.of(
+                        MIRROR,
+                        new MirrorRecord.SourcePinned("m", "s"),
+                        new TopicRecord.TopicCreated("kept", id, List.of(0), Map.of(), "m", id, List.of(List.of(1))),
+                        new MirrorRecord.DesiredSet("m", List.of("kept"), Desired.STOPPED, Set.of()),
+                        new MirrorRecord.MirrorDeleted("m"))
+                .forEach(record -> assertThat(cluster.apply(record)).isEmpty());
+
+        ClusterState restored = ClusterSnapshot.decode(ClusterSnapshot.encode(cluster.state()));
+        assertThat(restored.topics().get("kept").formerSource()).isEqualTo(upgraded ? "s" : null);
+        assertThat(restored.topicIndex().formerSources()).hasSize(upgraded ? 1 : 0);
+    }
+
+    @Test
+    void aPairingIsStoredOnlyAfterTheUpgrade() {
+        MirrorRecord mark = new MirrorRecord.PairingSet("m", true);
+        assertThat(register(1, Registration.VERSION - 1)).isEmpty();
+        assertThat(cluster.apply(MIRROR)).isEmpty();
+        assertThat(cluster.apply(mark)).map(Refusal::errorCode).contains(Errors.UNSUPPORTED_VERSION.code());
+
+        assertThat(register(1, Registration.VERSION)).isEmpty();
+        assertThat(cluster.apply(mark)).isEmpty();
+        ClusterState restored = ClusterSnapshot.decode(ClusterSnapshot.encode(cluster.state()));
+        assertThat(restored.mirrors().get("m").paired()).isTrue();
+        assertThat(restored.mirrors().get("m").transactional()).isFalse();
     }
 
     @Test

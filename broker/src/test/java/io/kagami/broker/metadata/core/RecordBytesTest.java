@@ -154,6 +154,7 @@ class RecordBytesTest {
                 new MirrorRecord.MirrorReplacement("n", null, Map.of()))));
         add(new MirrorRecord.SourcePinned("m", "s"));
         add(new MirrorRecord.TransactionCopied("m"));
+        add(new MirrorRecord.PairingSet("m", true));
         add(new MirrorRecord.SourceIdsLearned("m", List.of(new MirrorRecord.SourceId(A, B))));
         add(new MirrorRecord.MirrorDeleted("m"));
         add(new MirrorRecord.TopicAdopted(A, "m", B, Set.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH)));

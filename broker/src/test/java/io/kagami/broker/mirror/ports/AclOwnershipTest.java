@@ -3,8 +3,10 @@ package io.kagami.broker.mirror.ports;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.security.Authorizer;
+import io.kagami.broker.metadata.core.ConfigRecord.TopicConfigChanged;
 import io.kagami.broker.metadata.core.MirrorRecord.MirrorCreated;
 import io.kagami.broker.metadata.core.SecurityChange.AclsChanged;
+import io.kagami.broker.metadata.core.TopicRecord.TopicDeleted;
 import io.kagami.broker.mirror.ports.AclHistory.Mirror;
 import io.kagami.broker.mirror.ports.AclHistory.Source;
 import io.kagami.protocol.acl.Acl;
@@ -15,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
@@ -120,14 +123,67 @@ class AclOwnershipTest {
         assertThat(mayRead("stock")).isTrue();
     }
 
-    @Test
-    void aFailoverDoesNotOpenATopicToAnotherSource() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void neitherAFailoverNorTheDeletionOfItsMirrorOpensATopicToAnotherSource(boolean deleted) {
         Mirror second = new Mirror("second", source("other"), "");
         history.start(second, "ordinals");
         history.stop(second, "ordinals");
+        if (deleted) {
+            history.delete(second);
+        }
         history.start(first, "orders");
+        Uuid id = history.state().topics().get("ordinals").id();
+        history.apply(new TopicConfigChanged(id, Map.of("retention.ms", "5")));
+        List<String> topics = List.of("orders", "ordinals", "__consumer_offsets");
 
-        assertThat(mayRead("ordinals")).isFalse();
+        assertThat(topics).filteredOn(this::mayRead).containsExactly("orders");
+        assertThat(history.compare(first).otherTopics()).isEmpty();
+
+        history.apply(new TopicDeleted(id));
+        assertThat(topics).allMatch(this::mayRead);
+    }
+
+    @Test
+    void theTopicsOfADeletedMirrorKeepEveryAllowOfTheirSource() {
+        history.start(first, "stock");
+        history.start(new Mirror("wave", first.source(), ""), "payments");
+        history.delete(first);
+
+        assertThat(List.of("stock", "__consumer_offsets")).allMatch(this::mayRead);
+    }
+
+    @Test
+    void aTopicThatAnotherMirrorTakesOverLosesItsFormerSource() {
+        history.start(first, "stock");
+        history.delete(first);
+        Mirror second = new Mirror("second", source("other"), "");
+        history.start(second, "stock");
+        assertThat(mayRead("stock")).isFalse();
+
+        history.delete(second);
+        assertThat(mayRead("stock")).isFalse();
+    }
+
+    @Test
+    void oneSourceCannotDeleteOrReconfigureTheGroupsOfAnother() {
+        Acl groups = new Acl(
+                AclResource.GROUP,
+                "*",
+                PatternType.LITERAL,
+                "User:eve",
+                "*",
+                AclOperation.ALL,
+                AclPermissionType.ALLOW);
+        List<AclOperation> powers = List.of(AclOperation.DELETE, AclOperation.ALTER_CONFIGS);
+        Predicate<AclOperation> allowed = operation -> history.allows(EVE, operation, AclResource.GROUP, "billing");
+        first.source().acls().add(groups);
+        history.start(first, "orders");
+        assertThat(powers).allMatch(allowed);
+
+        history.start(new Mirror("second", source("other"), ""), "ordinals");
+        assertThat(powers).noneMatch(allowed);
+        assertThat(List.of(AclOperation.READ, AclOperation.DESCRIBE)).allMatch(allowed);
     }
 
     @Test

@@ -179,7 +179,10 @@ public record AccessComparison(
     private static SortedMap<Acl, String> otherTopics(DestinationAcls destination, AclScope scope) {
         TreeMap<String, DestinationAcls.Topic> others = new TreeMap<>(destination.topics());
         others.keySet().removeAll(scope.topics());
-        others.values().removeIf(topic -> topic.mirror() != null);
+        others.values()
+                .removeIf(topic -> topic.mirror() != null
+                        || (topic.formerSource() != null
+                                && !topic.formerSource().equals(scope.sourceClusterId())));
         SortedMap<Acl, String> opened = new TreeMap<>();
         for (Acl acl : destination.ownedBy(scope.mirror())) {
             Set<String> owners = destination.owners().get(acl);

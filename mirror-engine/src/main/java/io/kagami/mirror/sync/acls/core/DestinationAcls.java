@@ -31,8 +31,9 @@ public record DestinationAcls(
      * @param mirror the one that pushes it, or else the one that it belongs to, or null
      * @param mirrored false if it has failed over, or belongs to no mirror
      * @param keepsWriters whether it is forwarded, or a failover would still restore its handed-over records
+     * @param formerSource the source cluster ID of its deleted mirror, or null
      */
-    public record Topic(String mirror, boolean mirrored, boolean keepsWriters) {}
+    public record Topic(String mirror, boolean mirrored, boolean keepsWriters, String formerSource) {}
 
     public Set<Acl> ownedBy(String owner) {
         return owners.keySet().stream()
