@@ -45,7 +45,7 @@ public final class Backup implements AutoCloseable {
             PartitionTable partitions,
             NodeCalls calls,
             MirrorCredentials credentials,
-            Supplier<Map<String, String>> topicDefaults,
+            Supplier<Map<String, String>> settings,
             InstantSource clock) {
         store = reads.map(BucketReads::store);
         this.reads = reads;
@@ -59,12 +59,7 @@ public final class Backup implements AutoCloseable {
         upkeep.ifPresent(local -> reads.orElseThrow().reportLossesTo(local::onUnreadable));
         downloads = store.map(opened -> new LogDownloads(cluster, partitions, calls));
         rounds = new RoundLoop(
-                cluster,
-                calls,
-                access,
-                clock,
-                topicDefaults,
-                prefix -> upkeep.ifPresent(local -> local.onRound(prefix)));
+                cluster, calls, access, clock, settings, prefix -> upkeep.ifPresent(local -> local.onRound(prefix)));
         offload = uploader.map(local -> new OffloadLoop(
                 config.orElseThrow().url(), cluster, partitions, calls, local, rounds::hurryAfter, clock));
     }

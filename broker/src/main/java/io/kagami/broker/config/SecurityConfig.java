@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -22,14 +23,24 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
 
-/** The settings that secure the broker itself. None of them changes while it runs. */
+/**
+ * The settings that secure the broker itself. None of them changes while it runs.
+ *
+ * @param superUsers those of the server file, even if it has no authorizer
+ */
 public record SecurityConfig(
         List<ListenerSecurityConfig> listeners,
         Optional<ListenerSecurityConfig> controller,
         Optional<Authorizer> authorizer,
+        Set<String> superUsers,
         int failedLoginDelayMs,
         Path auditLog) {
     private static final String STANDARD_AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+    private static final String ADMIN = "kagami-admin";
+
+    /** No JAAS entry with this value can be parsed, so a node does not start until it is replaced. */
+    private static final String PASSWORD = "<PASSWORD>";
+
     private static final Set<String> ZOOKEEPER_AUTHORIZERS =
             Set.of("kafka.security.authorizer.AclAuthorizer", "kafka.security.auth.SimpleAclAuthorizer");
 
@@ -65,6 +76,7 @@ public record SecurityConfig(
                         : Optional.of(new Authorizer(
                                 superUsers(BrokerKey.SUPER_USERS.valueIn(config)),
                                 Boolean.parseBoolean(BrokerKey.ALLOW_IF_NO_ACL.valueIn(config)))),
+                superUsers(BrokerKey.SUPER_USERS.valueIn(config)),
                 Integer.parseInt(BrokerKey.FAILED_LOGIN_DELAY.valueIn(config)),
                 auditLog.isEmpty()
                         ? config.metadataDir().resolve("audit.log")
@@ -98,11 +110,55 @@ public record SecurityConfig(
         return listeners.stream().anyMatch(ListenerSecurityConfig::authenticates);
     }
 
+    public boolean requiresLogins() {
+        return linesForLogins().isEmpty();
+    }
+
+    /** The authorizer's settings, by the keys of a server file. Empty without one. */
+    public Map<String, String> accessSettings() {
+        return authorizer
+                .map(rules -> Map.of(
+                        BrokerKey.AUTHORIZER.key(),
+                        STANDARD_AUTHORIZER,
+                        BrokerKey.ALLOW_IF_NO_ACL.key(),
+                        Boolean.toString(rules.allowIfNoAcl())))
+                .orElse(Map.of());
+    }
+
+    /** Whether a server with these settings denies what no ACL allows. */
+    public static boolean deniesByDefault(Map<String, String> settings) {
+        return !settings.getOrDefault(BrokerKey.AUTHORIZER.key(), "").isEmpty()
+                && !Boolean.parseBoolean(settings.get(BrokerKey.ALLOW_IF_NO_ACL.key()));
+    }
+
     /**
-     * The lines to append to the server file so that every listener requires a login; empty if all do. Nodes log in to each other with the first
-     * mechanism, and the controller listener cannot use SCRAM, so the user has a PLAIN password.
+     * What every command advises when it refuses to put protected topics on this node. The lines keep what the server file has.
+     *
+     * @param withAuthorizer false if logins are enough
      */
-    public List<String> linesForLogins(String user) {
+    public String remedy(boolean withAuthorizer) {
+        List<String> lines = linesForLogins();
+        String steps = lines.isEmpty()
+                ? ""
+                : "Replace each " + PASSWORD + " with the same new password in double quotes. Afterwards, log in as "
+                        + ADMIN + " with the mechanism PLAIN, in a file for --command-config. ";
+        if (withAuthorizer) {
+            Set<String> users = new TreeSet<>(superUsers);
+            users.add("User:" + ADMIN);
+            lines.add(BrokerKey.AUTHORIZER.key() + "=" + STANDARD_AUTHORIZER);
+            lines.add(
+                    BrokerKey.SUPER_USERS.key() + "=" + String.join(";", users).replace("\\", "\\\\"));
+            steps += offersLogins() ? "Add your administrators and the nodes' users to super.users. " : "";
+        }
+        return "Add these lines to the end of each node's server file, while all nodes are stopped:\n  "
+                + String.join("\n  ", lines) + "\n" + steps + "See docs/operate/security.md.";
+    }
+
+    /**
+     * The lines that make every listener require a login; empty if all do. Nodes log in to each other with the first mechanism, and the
+     * controller listener cannot use SCRAM, so the administrator has a PLAIN password.
+     */
+    private List<String> linesForLogins() {
         List<String> protocols = new ArrayList<>();
         List<String> lines = new ArrayList<>();
         for (ListenerSecurityConfig listener :
@@ -113,8 +169,9 @@ public record SecurityConfig(
                 String prefix = "listener.name." + listener.name().toLowerCase(Locale.ROOT);
                 lines.add(prefix + ".sasl.enabled.mechanisms=PLAIN"
                         + (listeners.contains(listener) ? ",SCRAM-SHA-256,SCRAM-SHA-512" : ""));
-                lines.add(prefix + ".plain.sasl.jaas.config=" + PlainLoginModule.class.getName()
-                        + " required username=\"" + user + "\" password=\"SECRET\" user_" + user + "=\"SECRET\";");
+                lines.add(
+                        prefix + ".plain.sasl.jaas.config=" + PlainLoginModule.class.getName() + " required username=\""
+                                + ADMIN + "\" password=" + PASSWORD + " user_" + ADMIN + "=" + PASSWORD + ";");
             }
             protocols.add(listener.name() + ":" + protocol);
         }

@@ -220,7 +220,8 @@ public final class ServerFile {
 
     /** The listener names in the value of a key, in lower case. */
     private List<String> listenerNames(String key) {
-        return ValueRule.split(file.values().getOrDefault(key, "").toLowerCase(Locale.ROOT)).stream()
+        String names = file.values().getOrDefault(key, KNOWN.get(key).defaultValue());
+        return ValueRule.split(names.toLowerCase(Locale.ROOT)).stream()
                 .map(listener -> listener.split(":", 2)[0])
                 .toList();
     }

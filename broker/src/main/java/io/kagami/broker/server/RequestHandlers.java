@@ -93,6 +93,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.util.Timer;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -432,7 +433,12 @@ public final class RequestHandlers {
                         partitions,
                         calls,
                         credentials,
-                        () -> node.live().now().topicDefaults(),
+                        () -> {
+                            Map<String, String> settings =
+                                    new HashMap<>(node.live().now().topicDefaults());
+                            settings.putAll(config.security().accessSettings());
+                            return settings;
+                        },
                         node.clocks().wall()));
         if (config.cluster().broker()) {
             findings.add(backup::findings);

@@ -4,22 +4,21 @@ import io.kagami.mirror.sync.acls.core.AclPlan;
 import io.kagami.mirror.sync.acls.core.DestinationAcls;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclOwners;
-import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
 /** The destination's ACLs and SCRAM users. Safe to call from any thread. */
 public interface LocalAcls {
-    /** The value of {@code authorizer.class.name}. */
-    String AUTHORIZER_CLASS = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
-
     boolean hasAuthorizer();
 
     /** Whether some listener of this node requires a login. */
     boolean offersLogins();
 
-    /** The lines for the server file that make all listeners require a login, and define this user. Empty if all do already. */
-    List<String> linesForLogins(String user);
+    /** Whether all do. */
+    boolean requiresLogins();
+
+    /** Tells an operator which lines of the server file make all listeners require a login, and optionally turn on the authorizer. */
+    String remedy(boolean withAuthorizer);
 
     /** Copies all ACLs and topics. It requires an authorizer. */
     DestinationAcls snapshot();

@@ -29,7 +29,8 @@ import java.util.zip.InflaterInputStream;
  * @param behind the partitions whose heads are older than the point, each with the name of its status code
  * @param metadata a snapshot without secrets
  * @param secrets sealed with the key file; may be empty
- * @param topicDefaults the coordinator's, by topic config key; they include those of its server file
+ * @param settings what a recovery must know of the coordinator's server file: its topic defaults by topic config key, and from format
+ *     version 11 the settings of its authorizer
  */
 public record Point(
         PointKey key,
@@ -38,7 +39,7 @@ public record Point(
         Map<PartitionId, String> behind,
         ByteBuffer metadata,
         ByteBuffer secrets,
-        Map<String, String> topicDefaults) {
+        Map<String, String> settings) {
     public BucketHead head(PartitionId partition) {
         return heads.getOrDefault(partition, BucketHead.NONE);
     }
@@ -77,7 +78,7 @@ public record Point(
         out.string(key.path()).int64(floor);
         writeTable(out, heads, head -> head.write(out));
         writeTable(out, behind, out::string);
-        out.bytes(metadata).bytes(secrets).strings(topicDefaults);
+        out.bytes(metadata).bytes(secrets).strings(settings);
     }
 
     private static Point read(ByteReader in) {

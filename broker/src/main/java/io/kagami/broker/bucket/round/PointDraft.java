@@ -127,10 +127,10 @@ final class PointDraft {
         });
     }
 
-    Point point(PointKey key, long floor, PointState.Sealed state, Map<String, String> topicDefaults) {
+    Point point(PointKey key, long floor, PointState.Sealed state, Map<String, String> settings) {
         Map<PartitionId, String> codes = new HashMap<>();
         behind.forEach((id, cause) -> codes.put(id, cause.code()));
-        return new Point(key, floor, heads, codes, state.metadata(), state.secrets(), topicDefaults);
+        return new Point(key, floor, heads, codes, state.metadata(), state.secrets(), settings);
     }
 
     /** The causes that affect most partitions, with their names. It includes the failures of brokers that lead none. */

@@ -68,7 +68,7 @@ final class Round {
     private final NodeCalls calls;
     private final BucketAccess access;
     private final InstantSource clock;
-    private final Supplier<Map<String, String>> topicDefaults;
+    private final Supplier<Map<String, String>> settings;
     private final Consumer<String> onOwned;
     private final Random random = Platform.current().newRandom();
     private final Set<Integer> members = new TreeSet<>();
@@ -83,13 +83,13 @@ final class Round {
             NodeCalls calls,
             BucketAccess access,
             InstantSource clock,
-            Supplier<Map<String, String>> topicDefaults,
+            Supplier<Map<String, String>> settings,
             Consumer<String> onOwned) {
         this.cluster = cluster;
         this.calls = calls;
         this.access = access;
         this.clock = clock;
-        this.topicDefaults = topicDefaults;
+        this.settings = settings;
         this.onOwned = onOwned;
     }
 
@@ -145,7 +145,7 @@ final class Round {
                 new PointKey(committed.prefix(), round, timeMs, nonce, draft.isComplete()),
                 committed.floor(),
                 state,
-                topicDefaults.get());
+                settings.get());
         List<Notice> causes = new ArrayList<>(draft.causes(failures.values()));
         causes.addAll(keyProblems(state));
         Optional<Notice> lost = inspect(committed).lost();

@@ -27,7 +27,7 @@ public final class RoundLoop implements AutoCloseable {
     private final NodeCalls calls;
     private final BucketAccess access;
     private final InstantSource clock;
-    private final Supplier<Map<String, String>> topicDefaults;
+    private final Supplier<Map<String, String>> settings;
     private final Turns turns;
     private final ScheduledExecutorService loop = Platform.current().newLoop("bucket-rounds");
     private final Consumer<String> onOwned;
@@ -40,13 +40,13 @@ public final class RoundLoop implements AutoCloseable {
             NodeCalls calls,
             BucketAccess access,
             InstantSource clock,
-            Supplier<Map<String, String>> topicDefaults,
+            Supplier<Map<String, String>> settings,
             Consumer<String> onOwned) {
         this.cluster = cluster;
         this.calls = calls;
         this.access = access;
         this.clock = clock;
-        this.topicDefaults = topicDefaults;
+        this.settings = settings;
         this.onOwned = onOwned;
         long intervalMs = BackupStatus.intervalOf(access.config());
         turns = new Turns(cluster.nodeId(), intervalMs);
@@ -89,7 +89,7 @@ public final class RoundLoop implements AutoCloseable {
             if (hasBucket(image)
                     && BackupStatus.suspension(image).isEmpty()
                     && turns.isDue(image.bucket().progress(), image.brokers(), nowMs(), clock.millis())) {
-                new Round(cluster, calls, access, clock, topicDefaults, onOwned)
+                new Round(cluster, calls, access, clock, settings, onOwned)
                         .runAfter(image.bucket().round());
             }
         } catch (InterruptedException e) {

@@ -15,7 +15,6 @@ import io.kagami.mirror.sync.acls.core.AclPlan;
 import io.kagami.mirror.sync.acls.core.DestinationAcls;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclOwners;
-import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -37,8 +36,13 @@ public record MirrorAclsPort(SecurityWriter security, SecurityConfig config) imp
     }
 
     @Override
-    public List<String> linesForLogins(String user) {
-        return config.linesForLogins(user);
+    public boolean requiresLogins() {
+        return config.requiresLogins();
+    }
+
+    @Override
+    public String remedy(boolean withAuthorizer) {
+        return config.remedy(withAuthorizer);
     }
 
     @Override
@@ -57,7 +61,8 @@ public record MirrorAclsPort(SecurityWriter security, SecurityConfig config) imp
                                         ? topic.role().pusher()
                                         : topic.mirror(),
                                 topic.mirrored(),
-                                topic.role().isForwarded() || copiesBack(topic))));
+                                topic.role().isForwarded() || copiesBack(topic),
+                                topic.formerSource())));
         return new DestinationAcls(
                 rules.superUsers(),
                 rules.allowIfNoAcl(),

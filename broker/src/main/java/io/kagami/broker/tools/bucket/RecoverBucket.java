@@ -7,9 +7,11 @@ import io.kagami.broker.bucket.format.PointState;
 import io.kagami.broker.bucket.format.Points;
 import io.kagami.broker.bucket.round.LostCluster;
 import io.kagami.broker.bucket.store.BucketException;
+import io.kagami.broker.config.BrokerKey;
 import io.kagami.broker.config.BucketConfig;
 import io.kagami.broker.config.ClusterConfig;
 import io.kagami.broker.config.MirrorSecurityConfig;
+import io.kagami.broker.config.SecurityConfig;
 import io.kagami.broker.metadata.MetadataRecovery;
 import io.kagami.broker.metadata.core.BucketState;
 import io.kagami.broker.metadata.core.ClusterState;
@@ -18,7 +20,6 @@ import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PointRecovery;
 import io.kagami.broker.metadata.core.Registration;
 import io.kagami.broker.metadata.core.TopicImage;
-import io.kagami.broker.tools.command.AuthorizerLines;
 import io.kagami.broker.tools.command.StorageTool;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.credentials.MirrorCredentials;
@@ -71,10 +72,10 @@ final class RecoverBucket extends BucketOptions.Recover implements BucketCommand
         PointState opened = open(point, config);
         ClusterState state = opened.state();
         Isolation.requireApart(config, state, session.points().clusters());
-        requireAuthorizer(config, state);
+        requireClosed(config.security(), point, state);
         String clusterId = Objects.requireNonNullElseGet(
                 config.clusterId(), () -> Platform.current().randomUuid().toString());
-        Map<String, String> defaults = OriginalDefaults.differing(point.topicDefaults(), state, config.topicDefaults());
+        Map<String, String> defaults = OriginalDefaults.differing(point.settings(), state, config.topicDefaults());
         PointRecovery metadata = new PointRecovery(
                         state, point.key().timeMs(), selection.topics(state), clusterId, !takeOver)
                 .withDefaults(defaults);
@@ -133,12 +134,17 @@ final class RecoverBucket extends BucketOptions.Recover implements BucketCommand
         }
     }
 
-    private static void requireAuthorizer(BrokerConfig config, ClusterState original) {
-        if (config.security().authorizer().isEmpty()
-                && original.security().acls().stream().findAny().isPresent()) {
-            throw new CommandRefused(
-                    "The point has ACLs, but the server file has no authorizer, so every client could read"
-                            + " and change every topic. " + AuthorizerLines.REMEDY);
+    private static void requireClosed(SecurityConfig node, Point point, ClusterState original) {
+        boolean deniedByDefault = SecurityConfig.deniesByDefault(point.settings());
+        if (node.authorizer().isEmpty()
+                && (deniedByDefault
+                        || original.security().acls().stream().findAny().isPresent())) {
+            throw new CommandRefused("The original restricted access, but the server file has no authorizer, so every"
+                    + " client could read and change every topic. " + node.remedy(true));
+        } else if (deniedByDefault && !SecurityConfig.deniesByDefault(node.accessSettings())) {
+            throw new CommandRefused("The original denied what no ACL allows, but every client could read and change"
+                    + " a recovered topic without ACLs. Remove " + BrokerKey.ALLOW_IF_NO_ACL.key()
+                    + " from the server file.");
         }
     }
 

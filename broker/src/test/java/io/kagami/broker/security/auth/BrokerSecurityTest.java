@@ -14,6 +14,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -29,18 +30,47 @@ class BrokerSecurityTest {
                 "server");
     }
 
+    private static String remedyOf(SecurityConfig open) {
+        return open.remedy(true)
+                .lines()
+                .filter(line -> line.startsWith(" "))
+                .map(String::strip)
+                .collect(Collectors.joining(" & "));
+    }
+
+    @Test
+    void theSuggestedLinesKeepTheSuperUsersAndHaveNoPasswordThatWorks() {
+        String file = "super.users=User:ops;User:CN=a\\\\,b";
+        String pasted = file + " & " + remedyOf(config("PLAINTEXT", file).security());
+
+        assertThatThrownBy(() -> start(config("PLAINTEXT", pasted))).isInstanceOf(ConfigFault.class);
+
+        BrokerConfig filled = config("PLAINTEXT", pasted.replace("<PASSWORD>", "\"new\""));
+        start(filled);
+        assertThat(filled.security().authorizer().orElseThrow().superUsers())
+                .containsExactlyInAnyOrder("User:ops", "User:CN=a\\,b", "User:kagami-admin");
+    }
+
+    private static void start(BrokerConfig config) {
+        new BrokerSecurity(
+                        config, () -> ClusterState.EMPTY, Map.of(), InstantSource.system(), new SimpleMeterRegistry())
+                .close();
+    }
+
     @Test
     void theSuggestedLinesCloseEveryListenerAndLetTheNodesLogIn() {
         String cluster = "listeners=OUT://127.0.0.1:1,CONTROLLER://127.0.0.1:2 & controller.listener.names=CONTROLLER"
                 + " & listener.security.protocol.map=OUT:PLAINTEXT,CONTROLLER:PLAINTEXT"
                 + " & node.id=1 & process.roles=broker,controller & controller.quorum.voters=1@127.0.0.1:2";
         SecurityConfig open = config("PLAINTEXT", cluster).security();
-        SecurityConfig closed = config("PLAINTEXT", cluster + " & " + String.join(" & ", open.linesForLogins("root")))
+        SecurityConfig closed = config(
+                        "PLAINTEXT", cluster + " & " + remedyOf(open).replace("<PASSWORD>", "\"new\""))
                 .security();
 
         assertThat(open.offersLogins()).isFalse();
+        assertThat(open.requiresLogins()).isFalse();
         assertThat(closed.offersLogins()).isTrue();
-        assertThat(closed.linesForLogins("root")).isEmpty();
+        assertThat(closed.requiresLogins()).isTrue();
         assertThat(List.of(closed.listeners().get(0), closed.controller().orElseThrow()))
                 .allMatch(listener ->
                         listener.usesSasl() && listener.mechanisms().get(0).equals("PLAIN"));

@@ -448,6 +448,7 @@ class AdoptionTest {
                 + refused.err()
                         .lines()
                         .filter(line -> line.matches(" +[a-z.]+=.*"))
+                        .map(line -> line.replace("<PASSWORD>", "\"new\""))
                         .collect(Collectors.joining("\n"));
         Files.writeString(config, closed + "\nallow.everyone.if.no.acl.found=true");
         assertThat(run(args).code()).isEqualTo(1);

@@ -42,6 +42,7 @@ final class HandmadeBackup {
 
     final Map<PartitionId, BucketHead> heads = new HashMap<>();
     final Map<PartitionId, String> behind = new HashMap<>();
+    final Map<String, String> settings = new HashMap<>();
     long nowMs = START_MS;
 
     private final ObjectStore store;
@@ -135,7 +136,7 @@ final class HandmadeBackup {
                 Map.copyOf(behind),
                 sealed.metadata(),
                 sealed.secrets(),
-                Map.of());
+                Map.copyOf(settings));
         point.store(store, point.key().path());
         nowMs += 30_000;
         return point;

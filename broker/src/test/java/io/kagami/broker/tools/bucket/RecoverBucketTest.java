@@ -81,6 +81,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RecoverBucketTest {
+    private static final String AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
     private static final long PRODUCER = ProducerIdRange.of("original").first();
 
     @TempDir
@@ -417,9 +418,28 @@ class RecoverBucketTest {
         newNode(output.toString(StandardCharsets.UTF_8)
                 .lines()
                 .filter(line -> line.matches(" +[a-z.]+=.*"))
+                .map(line -> line.replace("<PASSWORD>", "\"new\""))
                 .toArray(String[]::new));
         recover();
         assertThat(metadata().security().acls().stream()).containsExactly(acl);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, , false", "false, true, false", "false, false, true", "true, , true", "true, true, true"})
+    void anOriginalThatDeniedWhatNoAclAllowsStaysClosed(boolean wasOpen, Boolean open, boolean recovers)
+            throws IOException {
+        backup.settings.put("authorizer.class.name", AUTHORIZER);
+        backup.settings.put("allow.everyone.if.no.acl.found", Boolean.toString(wasOpen));
+        backup.point();
+        if (open != null) {
+            newNode("authorizer.class.name=" + AUTHORIZER, "allow.everyone.if.no.acl.found=" + open);
+        }
+
+        if (recovers) {
+            recover();
+        } else {
+            assertRefusedUntouched();
+        }
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.kagami.sim.bucket;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.broker.bucket.format.BucketReader;
 import io.kagami.broker.bucket.format.PointKey;
@@ -302,6 +303,25 @@ class BucketRecoveryTest {
             }
             return SimBucket.Result.SUCCESS;
         };
+    }
+
+    @Test
+    @Tag("full")
+    void aPointRecordsAnAuthorizerThatHasNoAcl() {
+        Map<String, String> closed = Map.of(
+                "authorizer.class.name",
+                "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                "super.users",
+                "User:ANONYMOUS");
+        settings.putAll(closed);
+        simulate(1, () -> {
+            PointKey point = lastPoint();
+            settings.keySet().removeAll(closed.keySet());
+            assertThatThrownBy(() -> newNode().open(point)).isInstanceOf(AssertionError.class);
+
+            settings.putAll(closed);
+            assertThat(count(newNode().open(point), "orders")).isEqualTo(10);
+        });
     }
 
     @Test

@@ -8,7 +8,6 @@ import static io.kagami.sim.push.PushWorld.simulate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.Notice;
@@ -172,8 +171,11 @@ class RecreateTest {
     @Test
     void aRestoreThatIsOvertakenByARecreateChangesNothing() {
         // Without an authorizer, the push would first ask the slow source for its ACLs.
-        Map<String, String> settings =
-                Map.of("authorizer.class.name", LocalAcls.AUTHORIZER_CLASS, "super.users", "User:ANONYMOUS");
+        Map<String, String> settings = Map.of(
+                "authorizer.class.name",
+                "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                "super.users",
+                "User:ANONYMOUS");
         World.run(1, simulated -> {
             PushWorld world = new PushWorld(simulated, 1, settings);
             failOver(world);

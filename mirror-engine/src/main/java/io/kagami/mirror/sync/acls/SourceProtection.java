@@ -14,8 +14,6 @@ import io.kagami.mirror.sync.acls.core.Restriction;
 import io.kagami.mirror.sync.acls.core.SourceAcls;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
@@ -27,7 +25,6 @@ import org.apache.kafka.common.protocol.Errors;
  */
 public final class SourceProtection {
     private static final long TIMEOUT_MS = 3_000;
-    private static final String ADMIN = "kagami-admin";
 
     /** What a command does on the source. {@code acls.exclude=*} accepts open copies, but not that every client can change the source. */
     enum Use {
@@ -83,9 +80,7 @@ public final class SourceProtection {
     }
 
     private Optional<Notice> exposure(Use use) {
-        boolean exposed = known != null
-                && guards(use)
-                && !known.isMetWithoutAuthorizer(local.linesForLogins(ADMIN).isEmpty());
+        boolean exposed = known != null && guards(use) && !known.isMetWithoutAuthorizer(local.requiresLogins());
         return exposed ? Optional.of(StatusCode.ACLS_NOT_ENFORCED.of(known.evidence())) : Optional.empty();
     }
 
@@ -135,18 +130,6 @@ public final class SourceProtection {
                     + ". Without an authorizer, this cluster must know that the source is open to everyone."
                     + " Repeat the command, or set up an authorizer; see docs/operate/security.md.\n" + waiver;
         }
-        List<String> lines = new ArrayList<>(local.linesForLogins(ADMIN));
-        String login = lines.isEmpty()
-                ? ""
-                : " Replace SECRET with a new password. Afterwards, log in as " + ADMIN
-                        + " with the mechanism PLAIN, in a file for --command-config.";
-        if (known != Restriction.LOGIN) {
-            lines.add("authorizer.class.name=" + LocalAcls.AUTHORIZER_CLASS);
-            lines.add("super.users=User:" + ADMIN);
-            login += local.offersLogins() ? " Add your administrators and the nodes' users to super.users." : "";
-        }
-        return refusal.cause() + ". Stop all nodes, add these lines to their server files, and start them again:\n  "
-                + String.join("\n  ", lines) + "\n" + (login + " See docs/operate/security.md.").strip() + "\n"
-                + waiver;
+        return refusal.cause() + ". " + local.remedy(known != Restriction.LOGIN) + "\n" + waiver;
     }
 }
