@@ -236,7 +236,7 @@ public final class ReadinessCheck {
                 .unmirrored(selected, sourceTopics)
                 .forEach((topic, reason) -> findings.add(FindingKind.NOT_MIRRORED.of(Severity.ERROR, topic, reason)));
         new LaterTopics(mirror)
-                .undecided()
+                .undecided(discovery.listed())
                 .filter(notice -> !isPartial())
                 .ifPresent(notice -> add(Severity.ERROR, FindingKind.FILTER, notice));
         checkConnectOffsets();

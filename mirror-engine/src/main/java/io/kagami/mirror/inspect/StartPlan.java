@@ -94,7 +94,7 @@ public final class StartPlan {
         this.request = request;
 
         this.configs = new SourceConfigs(mirror, source);
-        this.starter = new TopicStarter(mirror, source, previewer, configs, AclGate.NONE, RejoinGate.NONE);
+        this.starter = new TopicStarter(mirror, source, previewer, configs, AclGate.PREVIEW, RejoinGate.NONE);
         this.excluded = TopicSelection.selector(List.of(), request.exclude());
         this.words = request.topics().isEmpty() && mirror.config().discovery() == null
                 ? List.of(TopicSelector.ALL)
@@ -169,6 +169,9 @@ public final class StartPlan {
             names.remove(copy);
             put(copy, EXCLUDED, "copy of a destination topic");
         }
+        List<TopicResult> unsure = new ArrayList<>();
+        starter.refuseUnsureCopies(names, words, unsure);
+        unsure.forEach(this::onResult);
         Set<Permit> permits = EnumSet.of(Permit.DRY_RUN);
         permits.addAll(request.permits());
         return starter.startAll(List.copyOf(names), metadata, permits)

@@ -168,6 +168,12 @@ public interface LocalCluster {
     /** Records that the mirror has copied a transaction. Requires format version 11. */
     CompletionStage<Void> markTransactional(String mirror);
 
+    /** Whether the mirror's source copied this cluster too, as {@link #setPaired} has stored it. */
+    boolean isPaired(String mirror);
+
+    /** Requires format version 11. */
+    CompletionStage<Void> setPaired(String mirror, boolean paired);
+
     LocalConfigs configs();
 
     LocalOperations operations();

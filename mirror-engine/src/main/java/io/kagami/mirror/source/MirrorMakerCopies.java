@@ -4,6 +4,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.TopicPrefix;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -17,12 +18,19 @@ import java.util.stream.Stream;
 /**
  * Recognizes the copies of the destination's topics that a MirrorMaker 2 has written to the source, and that a mirror with a prefix would bring back.
  * They have new IDs, and are named ALIAS.TOPIC, with a further alias in front for each cluster on their way. No cluster knows its own alias, and a
- * third cluster's topic can have such a name, so two more signs must agree. In doubt, a topic is mirrored: a wrong copy comes back once, but
- * a wrong omission is lost in a failover. Used on the mirror's loop only.
+ * third cluster's topic can have such a name, so two more signs must agree. If several aliases could be this cluster's, a copy
+ * would repeat its records and an omission would lose them, so the operator must choose. Used on the mirror's loop only.
  *
  * @param sourceAliases the {@link #aliasesIn} the source's topics
  */
 record MirrorMakerCopies(MirrorContext mirror, Set<String> sourceAliases) {
+    /** In the order of their weight. */
+    enum Verdict {
+        NO_COPY,
+        UNSURE,
+        COPY
+    }
+
     private static final int SIGNS_MIN = 2;
     private static final String HEARTBEATS = ".heartbeats";
 
@@ -59,30 +67,36 @@ record MirrorMakerCopies(MirrorContext mirror, Set<String> sourceAliases) {
         return List.of(name.substring(0, end).split("\\.", -1));
     }
 
-    /** False for a topic that an operator has started by its name. */
-    boolean contains(String topic) {
+    /** A topic that an operator has started by its name is no copy. */
+    Verdict judge(String topic) {
         TopicPrefix prefix = mirror.config().prefix();
         if (prefix.isEmpty() || mirror.cluster().topic(topic).isPresent()) {
-            return false;
+            return Verdict.NO_COPY;
         }
         String name = prefix.strip(topic);
         return IntStream.range(1, name.length())
                 .filter(at -> name.charAt(at) == '.')
-                .anyMatch(at -> isCopy(path(name, at), mirror.cluster().topic(name.substring(at + 1))));
+                .mapToObj(at -> judge(path(name, at), mirror.cluster().topic(name.substring(at + 1))))
+                .max(Comparator.naturalOrder())
+                .orElse(Verdict.NO_COPY);
     }
 
-    private boolean isCopy(List<String> path, Optional<LocalTopic> original) {
+    private Verdict judge(List<String> path, Optional<LocalTopic> original) {
         String origin = path.get(path.size() - 1);
         if (original.isEmpty() || isOtherCluster(origin)) {
-            return false;
+            return Verdict.NO_COPY;
         }
-        return Stream.of(
-                                sourceAliases.containsAll(path),
-                                isOnlyCandidate(origin) && readsDestination(),
-                                mirror.name().equals(original.get().mirror()))
-                        .filter(sign -> sign)
-                        .count()
-                >= SIGNS_MIN;
+        boolean knownPath = sourceAliases.containsAll(path);
+        long signs = Stream.of(
+                        knownPath,
+                        isOnlyCandidate(origin) && readsDestination(),
+                        mirror.name().equals(original.get().mirror()))
+                .filter(sign -> sign)
+                .count();
+        if (signs >= SIGNS_MIN) {
+            return Verdict.COPY;
+        }
+        return knownPath && readsDestination() ? Verdict.UNSURE : Verdict.NO_COPY;
     }
 
     /** MirrorMaker also copies the heartbeats that the destination has got from others, such as those under the mirror's prefix. */

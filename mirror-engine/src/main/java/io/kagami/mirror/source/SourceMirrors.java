@@ -154,13 +154,16 @@ public final class SourceMirrors {
                         () -> !mirror.config().prefix().isEmpty() && loop(topic).isPresent());
     }
 
-    /** Whether the source has told of its mirrors since this node began to run the mirror. */
-    public boolean hasResponded() {
-        return responded;
+    /** Whether the mirror has a prefix, and its source copies this cluster too. After a restart in an outage, only the stored answer is left. */
+    public boolean isPaired() {
+        if (source.prefix().isEmpty()) {
+            return false;
+        }
+        return responded ? copiesDestination() : mirror.cluster().isPaired(mirror.name());
     }
 
     /** Whether a mirror on the source, or a MirrorMaker, copies topics of the destination there, according to the last responses. */
-    public boolean copiesDestination() {
+    private boolean copiesDestination() {
         return views.values().stream()
                         .anyMatch(view ->
                                 !view.ended() && mirror.cluster().clusterId().equals(view.sourceClusterId()))
@@ -202,7 +205,16 @@ public final class SourceMirrors {
 
     /** The own copies that only their names show. */
     public boolean isMirrorMakerCopy(String topic) {
-        return new MirrorMakerCopies(mirror, source.mirrorMakerAliases()).contains(topic);
+        return verdictOn(topic) == MirrorMakerCopies.Verdict.COPY;
+    }
+
+    /** Whether the topic is either such a copy or a third cluster's, and only the operator knows which. */
+    public boolean mayBeMirrorMakerCopy(String topic) {
+        return verdictOn(topic) == MirrorMakerCopies.Verdict.UNSURE;
+    }
+
+    private MirrorMakerCopies.Verdict verdictOn(String topic) {
+        return new MirrorMakerCopies(mirror, source.mirrorMakerAliases()).judge(topic);
     }
 
     /** Whether the source mirrored the topic from the destination and has stopped it. */

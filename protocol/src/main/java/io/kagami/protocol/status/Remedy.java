@@ -217,7 +217,7 @@ public enum Remedy {
             "Before you append any topic, run `kagami mirrors salvage NAME --topics {topic}` and the command that it prints, which compares the schema IDs"),
     REPEAT_SALVAGE("Repeat the command when that is resolved; it continues where it has stopped"),
     CHOOSE_LATER_TOPICS(
-            "To mirror all topics, run `kagami mirrors start NAME --topics all`, or give it a pattern. To keep to the present ones, set the mirror config topics.started to an empty value"),
+            "To select every later topic, but none that the mirror lacks today, run `kagami mirrors start NAME --topics {pattern}< --exclude {others}>`; see docs/mirror/manage.md. To keep to the present ones, set the mirror config topics.started to an empty value"),
     RESTORE_OR_EXCLUDE(
             "After an outage or a migration, move the source's producers and save their records with `kagami mirrors salvage NAME --topics TOPICS`; topics.exclude ends this report",
             new Destructive(
@@ -348,7 +348,7 @@ public enum Remedy {
             "Move its producers back to the source, then run `kagami mirrors forward NAME --topics TOPICS --off`",
             "forward NAME --topics TOPICS --off"),
     PROTECT_TARGET(
-            "Give the target an authorizer, or set the mirror config acls.exclude=* if the topic may be open there"),
+            "Give the target an authorizer with the same DENYs, and allow the mirror DESCRIBE on its cluster; or set the mirror config acls.exclude=* if the topic may be open there"),
     EXCLUDE_OTHER_TOPIC(
             "Leave it out with --exclude",
             new Destructive(

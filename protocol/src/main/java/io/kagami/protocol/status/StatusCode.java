@@ -384,6 +384,10 @@ public enum StatusCode {
             REPEATS,
             "the offsets of MSK Connect are not mirrored, so its source connectors would start over after a failover: {topics}",
             Remedy.INCLUDE_CONNECT_OFFSETS),
+    MIRRORMAKER_COPY_UNSURE(
+            DIFFERS,
+            "it is either MirrorMaker's copy of a topic of this cluster, or a third cluster's topic of that name",
+            Remedy.EXCLUDE_COPIES),
     MIRRORMAKER_COPIES(
             DIFFERS,
             "these source topics are not mirrored, because they look like MirrorMaker's copies of this cluster's topics: {topics}",
@@ -1085,7 +1089,7 @@ public enum StatusCode {
             DIFFERS, "the log is not known to be aligned with the source in partition {partitions}", Remedy.FORCE),
     STOP_OF_PEER_COPY(
             LOSES,
-            "the source {evidence}, and would never get the writes to this copy of its topic",
+            "the source copies this cluster too, and would never get the writes to this copy of its topic {original}",
             Remedy.WRITE_LOCAL_TOPIC),
     STOP_OF_RECOPY(
             DIFFERS,
@@ -1198,7 +1202,7 @@ public enum StatusCode {
             "Kagami saves deleted records only if a group has not read them, and has saved none of the partitions {partitions}; if those have lost records too, undo with --to"),
     UNDO_LACKS_SETTINGS(
             DIFFERS,
-            "Kagami does not know the old topic's replication factor or excluded configs, such as min.insync.replicas; check them on the source afterwards"),
+            "Kagami does not know the old topic's replication factor or excluded configs, such as unclean.leader.election.enable; check them on the source afterwards"),
     UNDO_MARKERS(
             DIFFERS,
             "the topic gets transaction markers, which kafka-python 2.0.2 delivers as records, and on which @platformatic/kafka 1.35.0 can crash"),
@@ -1308,7 +1312,7 @@ public enum StatusCode {
     PUSH_DENIED(DIFFERS, "the target denies the mirror's principal {operations} on {resource}", Remedy.ALLOW_ON_TARGET),
     PUSH_TARGET_OPEN(
             DIFFERS,
-            "this cluster has an authorizer and the target has none, so every client there could read the new topic",
+            "clients that this cluster denies could read the topic on the target, because {evidence}",
             Remedy.PROTECT_TARGET),
     PUSH_ACTIVE_WRITERS(
             DIFFERS,

@@ -11,6 +11,7 @@ import io.kagami.broker.metadata.core.ClusterRules;
 import io.kagami.broker.metadata.core.ForwardingSet;
 import io.kagami.broker.metadata.core.Freeze;
 import io.kagami.broker.metadata.core.MirrorRecord.DesiredSet;
+import io.kagami.broker.metadata.core.MirrorRecord.PairingSet;
 import io.kagami.broker.metadata.core.MirrorRecord.RestoresFinished;
 import io.kagami.broker.metadata.core.MirrorRecord.SourceId;
 import io.kagami.broker.metadata.core.MirrorRecord.SourceIdsLearned;
@@ -407,6 +408,17 @@ public final class ClusterMetadataPort implements LocalCluster {
     @Override
     public CompletionStage<Void> markTransactional(String mirror) {
         return cluster.propose(new TransactionCopied(mirror)).thenApply(image -> null);
+    }
+
+    @Override
+    public boolean isPaired(String mirror) {
+        MirrorSpec spec = cluster.image().mirrors().get(mirror);
+        return spec != null && spec.paired();
+    }
+
+    @Override
+    public CompletionStage<Void> setPaired(String mirror, boolean paired) {
+        return cluster.propose(new PairingSet(mirror, paired)).thenApply(image -> null);
     }
 
     @Override

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The failover of a prefixed copy, whose writes a source that copies this cluster would never get. */
 class ActivePairTest {
@@ -85,14 +85,32 @@ class ActivePairTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"t0", "other"})
-    void afterARestartInTheOutageALocalTopicOfThatNameShowsThePair(String local) {
-        simulate(world -> createLocal(world, local), world -> {
+    @CsvSource({"true, t0", "true, other", "false, t0"})
+    void aPairOutlastsARestartInTheOutageAndALocalTopicOfThatNameIsNone(boolean paired, String local) {
+        simulate(
+                world -> {
+                    copy(world, paired ? world.auditor.image().clusterId() : "third");
+                    createLocal(world, local);
+                },
+                world -> {
+                    world.crash(false);
+                    world.run(5_000);
+                    assertThat(codes(world.operator.stop("all")).contains(StatusCode.STOP_OF_PEER_COPY))
+                            .isEqualTo(paired);
+                    assertThat(world.writable("a.t0", 0)).isEqualTo(!paired);
+                });
+    }
+
+    @Test
+    void aPairEndsWhenTheSourceNoLongerCopiesThisCluster() {
+        simulate(world -> copy(world, world.auditor.image().clusterId()), world -> {
+            copy(world, "third");
+            world.source.startAll();
+            world.run(20_000);
+            world.source.stopAll();
             world.crash(false);
             world.run(5_000);
-            assertThat(codes(world.operator.stop("all")).contains(StatusCode.STOP_OF_PEER_COPY))
-                    .isEqualTo(local.equals("t0"));
-            assertThat(world.writable("a.t0", 0)).isEqualTo(!local.equals("t0"));
+            ok(world.operator.stop("all"));
         });
     }
 }

@@ -9,9 +9,12 @@ import io.kagami.mirror.core.StartedTopics;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDefinition;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.CommandContext;
+import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;
@@ -171,6 +174,42 @@ class LaterTopicsTest {
             }
             ok(world.operator.start("all"));
             assertThat(checkErrors()).isEmpty();
+        });
+    }
+
+    private Notice undecided() {
+        return world.operator.check("all").findings().stream()
+                .map(MirrorFinding::notice)
+                .filter(notice -> notice.is(StatusCode.LATER_TOPICS_UNDECIDED))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void theAdvisedStartOfAnEarlierMirrorSelectsOnlyLaterTopics() {
+        simulate(1, () -> {
+            create("b.2", "c1");
+            ok(world.operator.start("a1"));
+            ok(world.operator.alter(StartedTopics.CONFIG, null));
+            ok(world.operator.alter("topics.exclude", "c1"));
+            Notice advice = undecided();
+            assertThat(advice.values()).containsEntry("others", "b\\.2,b1");
+
+            String command = advice.text(CommandContext.NONE.withMirror(MirrorWorld.MIRROR))
+                    .split("`", -1)[1]
+                    .replace("'", "");
+            Operator.CliResult started =
+                    world.operator.cli(command.substring("kagami ".length()).split(" "));
+            assertThat(started.exitCode()).as(started.err()).isZero();
+            create("b32");
+            assertThat(onDestination()).containsExactlyInAnyOrder("a1", "b32");
+            assertThat(checkErrors()).doesNotContain(StatusCode.LATER_TOPICS_UNDECIDED.name());
+
+            ok(world.operator.alter(StartedTopics.CONFIG, null));
+            world.source.stopAll();
+            world.crash(true);
+            world.run(ROUNDS_MS);
+            assertThat(undecided().values()).isEmpty();
         });
     }
 

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A fence on Kafka does not reach the topics whose writers use Kagami, and a push names the ACLs that differ. */
 class MovedRightsTest {
@@ -225,6 +226,63 @@ class MovedRightsTest {
             world.mirrorTopic();
             world.drain();
             assertThat(codes(ok(world.operator.push(TOPIC)).notices())).containsExactly(StatusCode.TARGET_ALLOWS_MORE);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"allows", "open", "hidden"})
+    void aReaderThatOnlyKagamiDeniesGetsNoPushedRecord(String target) {
+        simulate(world -> {
+            Acl allow = prefixed(AclOperation.READ, ALLOW);
+            Acl deny = prefixed(AclOperation.READ, DENY);
+            world.mirrorTopic();
+            sync(world, allow, deny);
+            world.drain();
+            switch (target) {
+                case "allows" -> sync(world, allow);
+                case "open" -> removeKafkasAuthorizer(world);
+                default ->
+                    world.source.acls =
+                            new DescribeAclsResponseData().setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
+            }
+            assertThat(refusal(world.operator.push(TOPIC, Permit.DRY_RUN)))
+                    .containsExactly(StatusCode.PUSH_TARGET_OPEN);
+            assertThat(refusal(world.operator.push(TOPIC))).containsExactly(StatusCode.PUSH_TARGET_OPEN);
+
+            sync(world, allow, deny.narrowedTo(TOPIC));
+            ok(world.operator.push(TOPIC));
+            sync(world, allow);
+            assertThat(codes(ok(world.operator.push(TOPIC)))).contains(StatusCode.ALREADY_PUSHED);
+        });
+    }
+
+    @Test
+    void neitherAFenceForWritersNorTheDenyOfAnotherTopicStopsAPush() {
+        simulate(world -> {
+            Acl allow = prefixed(AclOperation.ALL, ALLOW);
+            world.source.create(STAYING, 1);
+            world.mirrorTopic();
+            sync(
+                    world,
+                    allow,
+                    prefixed(AclOperation.WRITE, DENY),
+                    prefixed(AclOperation.READ, DENY).narrowedTo(STAYING));
+            world.drain();
+            removeKafkasAuthorizer(world);
+
+            ok(world.operator.push(TOPIC));
+        });
+    }
+
+    @Test
+    void aFailedListingDoesNotCountAsAnAuthorizer() {
+        simulate(world -> {
+            world.createLocalTopic(0);
+            world.source.acls = new DescribeAclsResponseData().setErrorCode(Errors.UNKNOWN_SERVER_ERROR.code());
+            assertThat(refusal(world.operator.push(TOPIC))).containsExactly(StatusCode.PUSH_TARGET_OPEN);
+
+            world.source.acls = new DescribeAclsResponseData().setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
+            assertThat(codes(ok(world.operator.push(TOPIC)))).contains(StatusCode.PUSH_CREATES);
         });
     }
 }

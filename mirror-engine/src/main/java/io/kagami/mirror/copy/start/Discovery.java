@@ -7,6 +7,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.TopicOrigins;
 import io.kagami.mirror.core.EpochFence;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.role.MetadataDiff;
@@ -99,6 +100,11 @@ public final class Discovery {
 
     public MissingTopics missingTopics() {
         return missingTopics;
+    }
+
+    /** All topics of the source's last listing. Empty before the first. */
+    public Set<String> listed() {
+        return listed;
     }
 
     /** Starts a round now, or soon after the running one. */
@@ -267,6 +273,7 @@ public final class Discovery {
         mirror.whenDone(source.mirrors().paths(), reported -> {
             if (reported.ok() && !closed) {
                 checkLoops();
+                storePairing();
             }
         });
         leaders.local().sourceRefreshed();
@@ -276,6 +283,17 @@ public final class Discovery {
             next = Math.min(next, leaders.pollMs(0));
         }
         schedule(next);
+    }
+
+    private void storePairing() {
+        boolean paired = source.mirrors().isPaired();
+        if (paired != mirror.cluster().isPaired(mirror.name())
+                && mirror.cluster().supports(Feature.FORMAT_11)) {
+            mirror.onLoop(mirror.cluster().setPaired(mirror.name(), paired), stored -> {}, failure -> LOG.atInfo()
+                    .addKeyValue("mirror", mirror.name())
+                    .addKeyValue("reason", Texts.reason(failure))
+                    .log("Cannot store whether the source copies this cluster; retrying at the next metadata refresh"));
+        }
     }
 
     /** Returns whether a missing topic needs an early refresh to confirm it. */
@@ -326,6 +344,9 @@ public final class Discovery {
         due.removeAll(ownCopies);
         blocked.removeIf(mirror::hasPushed);
         unmirrored.due(due);
+        List<String> unsure = starter.unsureCopies(fresh, List.of());
+        fresh.removeAll(Set.copyOf(unsure));
+        unsure.forEach(topic -> unmirrored.failed(topic, StatusCode.MIRRORMAKER_COPY_UNSURE.of()));
         Runnable report = () -> {
             blocked.removeIf(source.mirrors()::isOwnCopy);
             unmirrored.occupied(blocked);

@@ -19,7 +19,7 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.mirror.status.TruncationPreview.Identity;
 import io.kagami.mirror.status.TruncationPreview.Range;
-import io.kagami.mirror.sync.acls.AclGate;
+import io.kagami.mirror.sync.acls.AclRounds;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.ledger.LedgerEntry;
@@ -45,7 +45,7 @@ public final class ExistingTopicCheck {
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final Previewer previewer;
-    private final AclGate acls;
+    private final AclRounds acls;
     private final RejoinGate rejoin;
     private final ClusterMetadata.Topic topic;
     private final LocalTopic destination;
@@ -61,7 +61,7 @@ public final class ExistingTopicCheck {
             MirrorContext mirror,
             SourceCluster source,
             Previewer previewer,
-            AclGate acls,
+            AclRounds acls,
             RejoinGate rejoin,
             ClusterMetadata.Topic topic,
             LocalTopic destination,

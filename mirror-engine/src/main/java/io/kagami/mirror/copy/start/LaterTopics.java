@@ -26,15 +26,38 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Stores which topics a start goes on selecting when the source gets them later. Used on the mirror's loop only. */
 public record LaterTopics(MirrorContext mirror) {
-    /** Present if the mirror runs, and neither a start nor its config says whether it gets later topics. */
-    public Optional<Notice> undecided() {
+    private static final int EXCLUDE_CHARACTERS_MAX = 2_000;
+
+    /**
+     * Present if the mirror runs, and neither a start nor its config says whether it gets later topics.
+     *
+     * @param sourceTopics empty if the source has not listed them
+     */
+    public Optional<Notice> undecided(Set<String> sourceTopics) {
         Map<MirrorKey, List<String>> filters = mirror.config().filters();
         return isStorable()
                         && !filters.containsKey(MirrorKey.TOPICS_INCLUDE)
                         && !filters.containsKey(MirrorKey.TOPICS_STARTED)
                         && mirrored().findAny().isPresent()
-                ? Optional.of(StatusCode.LATER_TOPICS_UNDECIDED.of())
+                ? Optional.of(advice(sourceTopics))
                 : Optional.empty();
+    }
+
+    /** The topics that the mirror lacks may have been left out on purpose, so the advised start excludes them. Without their list, it has no command. */
+    private Notice advice(Set<String> sourceTopics) {
+        String exclude = sourceTopics.stream()
+                .filter(name -> mirror.config().exclude().excludedBy(name) == null)
+                .filter(name -> mirror.cluster()
+                        .topic(name)
+                        .filter(local -> mirror.name().equals(local.mirror()))
+                        .isEmpty())
+                .sorted()
+                .map(CommandText::onlyMatching)
+                .collect(Collectors.joining(","));
+        Notice notice = StatusCode.LATER_TOPICS_UNDECIDED.of(TopicSelector.ALL);
+        return sourceTopics.isEmpty() || exclude.length() > EXCLUDE_CHARACTERS_MAX
+                ? notice.with("pattern", null)
+                : notice.with("others", exclude.isEmpty() ? null : exclude);
     }
 
     /** A move selects its topics itself. */

@@ -22,11 +22,13 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;
 import io.kagami.mirror.sync.acls.AclGate;
+import io.kagami.mirror.sync.acls.AclRounds;
 import io.kagami.mirror.sync.acls.SourceProtection;
 import io.kagami.mirror.sync.configs.TopicOverrides;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
+import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayDeque;
@@ -67,7 +69,7 @@ public final class TopicStarter {
     private final RejoinGate rejoin;
 
     /** @param acls the gate for the topics that this start creates */
-    private record Start(ClusterMetadata metadata, Set<Permit> permits, AclGate acls, Observer observer) {}
+    private record Start(ClusterMetadata metadata, Set<Permit> permits, AclRounds acls, Observer observer) {}
 
     /** Follows the progress of a start. */
     public interface Observer {
@@ -118,6 +120,7 @@ public final class TopicStarter {
                     List<String> copies = ownCopies(names, request.topics());
                     names.removeAll(Set.copyOf(copies));
                     observer.onOwnCopies(copies);
+                    refuseUnsureCopies(names, request.topics(), refused);
                     observer.onSelected(names.size());
                     return acls.admit()
                             .thenCompose(admitted -> startAdmitted(names, metadata, request.permits(), observer))
@@ -136,6 +139,23 @@ public final class TopicStarter {
                 .sorted()
                 .toList();
         return copies.size() == selected.size() && !words.isEmpty() ? List.of() : copies;
+    }
+
+    /** The selected topics that only their own name starts, because they may be copies of this cluster's topics. */
+    List<String> unsureCopies(Collection<String> selected, List<String> words) {
+        return selected.stream()
+                .filter(name -> source.mirrors().mayBeMirrorMakerCopy(name)
+                        && !words.contains(name)
+                        && !words.contains(CommandText.onlyMatching(name)))
+                .toList();
+    }
+
+    /** Moves the {@link #unsureCopies} from the selected topics to the refused ones. */
+    public void refuseUnsureCopies(Collection<String> selected, List<String> words, List<TopicResult> refused) {
+        for (String name : unsureCopies(selected, words)) {
+            selected.remove(name);
+            refused.add(TopicResult.of(name, Errors.INVALID_REQUEST, StatusCode.MIRRORMAKER_COPY_UNSURE.of()));
+        }
     }
 
     /** Starts the topic that the source has created in place of a mirrored one, whose copy has been deleted. */
@@ -287,7 +307,7 @@ public final class TopicStarter {
                     clear.add(name);
                 }
             }
-            return syncAcls(clear, permits.contains(Permit.DRY_RUN) ? AclGate.NONE : acls)
+            return syncAcls(clear, permits.contains(Permit.DRY_RUN) ? AclRounds.NONE : acls)
                     .thenCompose(gate -> startClear(clear, new Start(metadata, permits, gate, observer)))
                     .thenApply(results -> concat(refused, results));
         });
@@ -299,7 +319,7 @@ public final class TopicStarter {
      *
      * @return a gate that runs no second round for the new topics
      */
-    private CompletableFuture<AclGate> syncAcls(List<String> names, AclGate gate) {
+    private CompletableFuture<AclRounds> syncAcls(List<String> names, AclRounds gate) {
         Set<String> absent = names.stream()
                 .filter(name -> mirror.cluster().topic(name).isEmpty())
                 .collect(Collectors.toSet());

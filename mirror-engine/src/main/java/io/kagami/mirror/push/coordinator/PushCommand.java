@@ -21,7 +21,6 @@ import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.push.core.SavedTarget;
 import io.kagami.mirror.push.core.TargetMemory;
-import io.kagami.mirror.source.SourceSecurity;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.status.MirrorOperation.State;
@@ -47,9 +46,9 @@ final class PushCommand implements Runnable {
     private final TopicRequest request;
     private final Set<String> unnamed;
     private final Function<String, CompletableFuture<SavedTarget>> undos;
+    private final TargetAccess access;
     private int done;
     private boolean salvageReported;
-    private boolean targetIsOpen;
 
     PushCommand(
             PushPeers peers,
@@ -63,6 +62,7 @@ final class PushCommand implements Runnable {
         this.operation = operation;
         this.request = operation.request().selection();
         this.unnamed = operation.request().unnamedTopics();
+        this.access = new TargetAccess(peers, request.topics());
     }
 
     @Override
@@ -70,11 +70,8 @@ final class PushCommand implements Runnable {
         heartbeat();
         CompletableFuture<Void> compared = ends()
                 ? completedFuture(null)
-                : new TargetAccess(peers, request.topics())
-                        .differences()
-                        .thenAccept(found -> found.forEach(operation::warn));
-        compared.thenCompose(warned -> askForAuthorizer())
-                .thenCompose(asked -> peers.flow()
+                : access.differences().thenAccept(found -> found.forEach(operation::warn));
+        compared.thenCompose(warned -> peers.flow()
                         .each(request.topics(), PushPeers.TOPICS_AT_ONCE, name -> Flow.attempt(() -> runTopic(name))
                                 .exceptionally(failure -> PushResults.failed(name, failure))
                                 .thenAccept(result -> {
@@ -97,31 +94,11 @@ final class PushCommand implements Runnable {
                 });
     }
 
-    /** An undo only returns what the target had. A target that does not list its ACLs has an authorizer, or gets a warning. */
-    private CompletableFuture<?> askForAuthorizer() {
-        if (ends()
-                || request.permits().contains(Permit.UNDO)
-                || !mirror.cluster().acls().hasAuthorizer()
-                || !mirror.config().syncs().syncsAcls()) {
-            return completedFuture(null);
-        }
-        return new SourceSecurity(peers.client().cluster())
-                .acls(mirror.config())
-                .handle((listing, failure) -> targetIsOpen = failure == null && listing.isEmpty());
-    }
-
-    /** A topic that the target already has is no more open than before. */
-    private CompletableFuture<Void> requireProtection(String topic) {
-        if (!targetIsOpen) {
-            return completedFuture(null);
-        }
-        return peers.flow()
-                .retry(PushPeers.RETRY_MS, () -> peers.topics().describe(topic))
-                .thenAccept(target -> {
-                    if (!target.exists()) {
-                        throw new Halt(StatusCode.PUSH_TARGET_OPEN.of());
-                    }
-                });
+    /** The repetition of a running push sends nothing more. */
+    private CompletableFuture<Void> requireProtection(LocalTopic local) {
+        return local.role().isPushed() && !request.permits().contains(Permit.RECREATE)
+                ? completedFuture(null)
+                : access.requireProtection(local.name());
     }
 
     /** An interrupted or failed attempt may have salvaged records without reporting them. Only the ledger knows of those. */
@@ -254,7 +231,7 @@ final class PushCommand implements Runnable {
         requireNoEarlierStart(local.name());
         return (request.permits().contains(Permit.UNDO)
                         ? undos.apply(local.name())
-                        : requireProtection(local.name()).thenApply(allowed -> SavedTarget.NONE))
+                        : requireProtection(local).thenApply(allowed -> SavedTarget.NONE))
                 .thenCompose(
                         saved -> new PushStart(peers, operation, local, !unnamed.contains(local.name()), saved).run());
     }

@@ -1,14 +1,20 @@
 package io.kagami.mirror.push.coordinator;
 
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalAcls;
+import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
 import io.kagami.mirror.source.SourceSecurity;
 import io.kagami.mirror.sync.acls.core.AccessComparison;
 import io.kagami.mirror.sync.acls.core.AclScope;
 import io.kagami.mirror.sync.acls.core.DestinationAcls;
 import io.kagami.mirror.sync.acls.core.SourceAcls;
 import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclDecision;
+import io.kagami.protocol.acl.AclIndex;
 import io.kagami.protocol.acl.AclOwners;
+import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -20,20 +26,105 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
 
 /** Compares what both authorizers decide for pushed topics and their groups. It changes nothing. Used on the mirror's loop only. */
-record TargetAccess(PushPeers peers, List<String> topics) {
+final class TargetAccess {
+    private final PushPeers peers;
+    private final LocalAcls local;
+    private final List<String> topics;
+
+    /** The target's ACLs, or empty if it has no authorizer. Null until they are first needed. */
+    private CompletableFuture<Optional<SourceAcls>> listing;
+
+    /** This cluster's DENYs for readers. Null until they are first needed. */
+    private AclIndex denies;
+
+    TargetAccess(PushPeers peers, List<String> topics) {
+        this.peers = peers;
+        this.local = peers.mirror().cluster().acls();
+        this.topics = topics;
+    }
+
+    /** One listing serves the whole command, unless it has failed. */
+    private CompletableFuture<Optional<SourceAcls>> listing() {
+        if (listing == null || listing.isCompletedExceptionally()) {
+            listing = new SourceSecurity(peers.client().cluster())
+                    .acls(peers.mirror().config());
+        }
+        return listing;
+    }
+
     /** Never fails. */
     CompletableFuture<List<Notice>> differences() {
-        LocalAcls local = peers.mirror().cluster().acls();
         if (!local.hasAuthorizer()) {
             return CompletableFuture.completedFuture(List.of());
         }
-        return new SourceSecurity(peers.client().cluster())
-                .acls(peers.mirror().config())
-                .thenApply(listing -> listing.map(target -> compare(target, local.snapshot()))
+        return listing()
+                .thenApply(listed -> listed.map(target -> compare(target, local.snapshot()))
                         .orElse(List.of(StatusCode.TARGET_ALLOWS_MORE.of("it has no authorizer"))))
                 .exceptionally(failure -> List.of(StatusCode.TARGET_ACLS_NOT_LISTED.of(Texts.reason(failure))));
+    }
+
+    /** Fails with a {@link Halt} if the push would give the topic's records to a reader that this cluster keeps from them. */
+    CompletableFuture<Void> requireProtection(String topic) {
+        if (!local.hasAuthorizer() || !peers.mirror().config().syncs().syncsAcls()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return peers.flow()
+                .retry(PushPeers.RETRY_MS, () -> peers.topics().describe(topic))
+                .thenCompose(target -> Stages.map(
+                        listing(),
+                        listed -> listed.map(acls -> missingDenies(topic, acls)).orElseGet(() -> openTarget(target)),
+                        failure -> unknownTarget(target, failure)))
+                .thenAccept(leak -> leak.ifPresent(evidence -> {
+                    throw new Halt(StatusCode.PUSH_TARGET_OPEN.of(evidence));
+                }));
+    }
+
+    private Optional<String> missingDenies(String topic, SourceAcls target) {
+        List<Acl> there = target.acls().stream()
+                .filter(acl -> acl.type() == AclResource.TOPIC && acl.covers(topic))
+                .toList();
+        return naming(
+                "it lacks ",
+                deniesOf(topic).stream()
+                        .filter(deny -> AclDecision.allowsDespite(deny, AclOperation.READ, there))
+                        .toList());
+    }
+
+    /** Without a DENY, a topic that the target already has is no more open than before. */
+    private Optional<String> openTarget(Topic target) {
+        return target.exists()
+                ? naming("it has no authorizer to enforce ", deniesOf(target.name()))
+                : Optional.of("it has no authorizer");
+    }
+
+    /** A target that denies the listing has an authorizer. */
+    private Optional<String> unknownTarget(Topic target, Throwable failure) {
+        String cause = "its ACLs cannot be listed (" + Texts.reason(failure) + ")";
+        return target.exists() || failure instanceof ClusterAuthorizationException
+                ? naming(cause + ", so it may lack ", deniesOf(target.name()))
+                : Optional.of(cause);
+    }
+
+    private static Optional<String> naming(String cause, List<Acl> denies) {
+        return denies.isEmpty() ? Optional.empty() : Optional.of(cause + Texts.named(denies, Acl::toString));
+    }
+
+    /** A DENY for writers may be the fence of a failback. A lock only says that the source's ACLs were never synced. */
+    private List<Acl> deniesOf(String topic) {
+        if (denies == null) {
+            Map<Acl, Set<String>> owners = local.snapshot().owners();
+            denies = new AclIndex(
+                    AclResource.TOPIC,
+                    owners.keySet().stream()
+                            .filter(acl -> acl.denies() && AclDecision.appliesTo(acl, AclOperation.READ))
+                            .filter(acl -> !owners.get(acl).equals(Set.of(AclOwners.LOCK)))
+                            .toList());
+        }
+        return denies.covering(topic).sorted().toList();
     }
 
     private List<Notice> compare(SourceAcls target, DestinationAcls own) {

@@ -5,25 +5,29 @@ import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Lets a start wait for the source's ACLs, so that no topic is readable before the DENYs that are older than it. */
-public interface AclGate {
-    /** Runs no round, because a dry run must change no ACL. */
-    AclGate NONE = topics -> CompletableFuture.completedFuture(true);
+/** Keeps a start from making a copy that is more open than its source. */
+public interface AclGate extends AclRounds {
+    /** For a plan, which starts nothing, and reports the refusal through {@link AclPreview}. */
+    AclGate PREVIEW = new AclGate() {
+        @Override
+        public CompletableFuture<Boolean> afterRound(Collection<String> topics) {
+            return NONE.afterRound(topics);
+        }
 
-    /**
-     * Runs a round that begins after this call, and treats these topics as mirrored in it.
-     *
-     * @return false if the round failed, and true at once if the mirror syncs no ACLs
-     */
-    CompletableFuture<Boolean> afterRound(Collection<String> topics);
+        @Override
+        public CompletableFuture<Optional<Notice>> refusal() {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+
+        @Override
+        public CompletableFuture<Void> admit() {
+            return CompletableFuture.failedFuture(new IllegalStateException("a plan starts no topic"));
+        }
+    };
 
     /** Why the mirror may not take further topics: their copies would be more open than the source. */
-    default CompletableFuture<Optional<Notice>> refusal() {
-        return CompletableFuture.completedFuture(Optional.empty());
-    }
+    CompletableFuture<Optional<Notice>> refusal();
 
     /** Fails with the {@link #refusal} of a whole command, which includes the lines for the server file. */
-    default CompletableFuture<Void> admit() {
-        return CompletableFuture.completedFuture(null);
-    }
+    CompletableFuture<Void> admit();
 }
