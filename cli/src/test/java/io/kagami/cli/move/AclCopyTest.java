@@ -106,4 +106,12 @@ class AclCopyTest {
         assertThat(AclCopy.due(pending, List.of("a"), List.of(), AclCopyTest::isOwn))
                 .containsExactly(acl("ALLOW app READ GROUP g"));
     }
+
+    @Test
+    void onlyNewTopicsAreGuardedAndOnlyWithoutAFlag() {
+        assertThat(AclCopy.Mode.of(false, false, true)).isEqualTo(AclCopy.Mode.GUARD);
+        assertThat(AclCopy.Mode.of(false, false, false)).isEqualTo(AclCopy.Mode.COMPARE);
+        assertThat(AclCopy.Mode.of(false, true, true)).isEqualTo(AclCopy.Mode.COMPARE);
+        assertThat(AclCopy.Mode.of(true, false, true)).isEqualTo(AclCopy.Mode.COPY);
+    }
 }

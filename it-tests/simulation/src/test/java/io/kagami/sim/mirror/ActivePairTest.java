@@ -113,4 +113,18 @@ class ActivePairTest {
             ok(world.operator.stop("all"));
         });
     }
+
+    @Test
+    void aMirrorWithoutAPrefixHasNoPeer() {
+        MirrorWorld.simulate(world -> {
+            world.source.create("t0", 1).partitions.forEach(world.source::produce);
+            copy(world, world.auditor.image().clusterId());
+            world.startMirror();
+            world.awaitEqual();
+            world.run(5_000);
+            world.source.stopAll();
+
+            ok(world.operator.stop("all"));
+        });
+    }
 }

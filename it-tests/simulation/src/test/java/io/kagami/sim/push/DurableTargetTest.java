@@ -35,4 +35,15 @@ class DurableTargetTest {
             assertThat(world.source.configs.getOrDefault(TOPIC, Map.of())).containsEntry(MIN_ISR, "2");
         });
     }
+
+    @Test
+    void theMinimumIsCappedByTheTargetsBrokers() {
+        PushWorld.simulate(world -> {
+            world.configs.put(MIN_ISR, "5");
+            world.createLocalTopic(0);
+
+            ok(world.operator.push(TOPIC));
+            assertThat(world.source.configs.get(TOPIC)).containsEntry(MIN_ISR, "3");
+        });
+    }
 }

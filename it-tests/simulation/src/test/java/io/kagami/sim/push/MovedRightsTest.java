@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclMessages;
+import io.kagami.protocol.acl.AclOwners;
 import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.Seeds;
@@ -283,6 +284,19 @@ class MovedRightsTest {
 
             world.source.acls = new DescribeAclsResponseData().setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
             assertThat(codes(ok(world.operator.push(TOPIC)))).contains(StatusCode.PUSH_CREATES);
+        });
+    }
+
+    @Test
+    void theLockOfATopicWhoseAclsWereNeverSyncedStopsNoPush() {
+        simulate(world -> {
+            world.source.acls = new DescribeAclsResponseData().setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
+            world.mirrorTopic();
+            world.failOver(() -> {});
+            assertThat(world.mirror.auditor.image().security().acls().ownedBy(AclOwners.LOCK))
+                    .isNotEmpty();
+
+            ok(world.operator.push(TOPIC));
         });
     }
 }

@@ -78,6 +78,17 @@ class UndoMistakesTest {
         });
     }
 
+    @Test
+    void aTopicDoesNotGetKagamisOwnMinimumIsr() {
+        UndoWorld.simulate(3, world -> {
+            mirrored(world);
+            world.deleteOnSource();
+
+            ok(world.undo());
+            assertThat(world.source.configs.getOrDefault(TOPIC, Map.of())).doesNotContainKey("min.insync.replicas");
+        });
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {1, PARTITIONS, 5})
     @Tag("full")

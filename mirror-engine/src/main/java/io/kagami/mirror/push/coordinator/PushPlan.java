@@ -218,12 +218,13 @@ final class PushPlan {
                         target.brokers().size()));
     }
 
-    /** For a topic that would get the target's defaults. One replica more than the minimum ISR lets a broker fail. */
+    /** For a topic that would get the target's defaults. */
     private Template durable(int defaultReplicas, TargetConfigs configs) {
-        int wanted = MinIsr.toKeep(peers.localConfigs(local.name()));
+        DestinationConfigs own = peers.localConfigs(local.name());
+        int wanted = undo || local.role().isMirrored() ? MinIsr.ofSource(own) : MinIsr.ofWritable(own);
         int replicas = Math.max(
                 enoughReplicas(defaultReplicas),
-                wanted > 1 ? Math.min(wanted + 1, target.brokers().size()) : 1);
+                MinIsr.replicasFor(wanted, target.brokers().size()));
         int minIsr = Math.min(wanted, replicas);
         return new Template(
                 replicas,

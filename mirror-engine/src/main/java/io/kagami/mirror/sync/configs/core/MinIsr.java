@@ -14,9 +14,19 @@ public final class MinIsr {
         return minimum > 1 ? Integer.toString(minimum) : null;
     }
 
-    /** The higher of the topic's own minimum and its source's. */
-    public static int toKeep(DestinationConfigs topic) {
-        return Math.max(parse(topic.value(KEY)), parse(topic.overrides().get(RetentionRules.SOURCE_MIN_ISR)));
+    /** The minimum that the topic's source had. */
+    public static int ofSource(DestinationConfigs topic) {
+        return parse(topic.overrides().get(RetentionRules.SOURCE_MIN_ISR));
+    }
+
+    /** For a topic that applications write to on Kagami: the higher of its own minimum and its source's. */
+    public static int ofWritable(DestinationConfigs topic) {
+        return Math.max(parse(topic.value(KEY)), ofSource(topic));
+    }
+
+    /** One replica more than a minimum above 1, so that a broker can fail. */
+    public static int replicasFor(int minimum, int brokers) {
+        return minimum > 1 ? Math.min(minimum + 1, brokers) : 1;
     }
 
     public static int of(Map<String, String> configs) {
