@@ -154,6 +154,15 @@ class AclOwnershipTest {
     }
 
     @Test
+    void theTopicsOfADeletedMirrorKeepAnAllowThatAnotherSourceHasToo() {
+        history.start(first, "stock");
+        history.start(new Mirror("second", source("other", ALL_TOPICS), ""), "ordinals");
+        history.delete(first);
+
+        assertThat(mayRead("stock")).isTrue();
+    }
+
+    @Test
     void aTopicThatAnotherMirrorTakesOverLosesItsFormerSource() {
         history.start(first, "stock");
         history.delete(first);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -66,7 +67,7 @@ class MirrorMakerCopiesTest {
             assertThat(world.topic("eu." + via + "us.stock")).isNotNull();
             assertThat(notMirrored(world)).containsExactlyInAnyOrder("eu." + own, "eu." + third);
 
-            Operator.ok(world.operator.start("eu." + third));
+            Operator.ok(world.operator.start(discovers ? "eu." + third : CommandText.onlyMatching("eu." + third)));
             Operator.ok(world.operator.alter("topics.exclude", own));
             world.run(10_000);
             assertThat(notMirrored(world)).isEmpty();

@@ -254,6 +254,7 @@ class MovedRightsTest {
             ok(world.operator.push(TOPIC));
             sync(world, allow);
             assertThat(codes(ok(world.operator.push(TOPIC)))).contains(StatusCode.ALREADY_PUSHED);
+            assertThat(refusal(world.operator.push(TOPIC, Permit.RECREATE))).containsExactly(StatusCode.PUSH_TARGET_OPEN);
         });
     }
 
