@@ -254,7 +254,8 @@ class MovedRightsTest {
             ok(world.operator.push(TOPIC));
             sync(world, allow);
             assertThat(codes(ok(world.operator.push(TOPIC)))).contains(StatusCode.ALREADY_PUSHED);
-            assertThat(refusal(world.operator.push(TOPIC, Permit.RECREATE))).containsExactly(StatusCode.PUSH_TARGET_OPEN);
+            assertThat(refusal(world.operator.push(TOPIC, Permit.RECREATE)))
+                    .containsExactly(StatusCode.PUSH_TARGET_OPEN);
         });
     }
 
