@@ -114,6 +114,7 @@ class PrefixesIT {
                 List.of(
                         "bootstrap.servers=" + source,
                         "topics.prefix=" + prefix,
+                        "failover.mode=covered",
                         "topics.include=.*",
                         "topics.exclude=secret.*"));
     }
