@@ -198,7 +198,7 @@ class DefaultFailoverIT {
         SERVER_LINE
                 .matcher(refused.out() + refused.err())
                 .results()
-                .forEach(line -> lines.put(line.group(1), line.group(2).replace("SECRET", password)));
+                .forEach(line -> lines.put(line.group(1), line.group(2).replace("<PASSWORD>", password)));
         softly.assertThat(lines).as("the remedy in %s", refused).containsKey("authorizer.class.name");
         lines.merge("super.users", "User:node;User:admin", (printed, own) -> printed + ";" + own);
         sites.restartKagamiWith(lines);

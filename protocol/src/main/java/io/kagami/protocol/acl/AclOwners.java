@@ -1,5 +1,6 @@
 package io.kagami.protocol.acl;
 
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.common.acl.AclOperation;
@@ -12,6 +13,7 @@ public final class AclOwners {
     public static final String MANUAL = "";
 
     private static final String SYSTEM = "/";
+    private static final String DELETED = SYSTEM + "deleted/";
 
     /** Owns the DENY that locks a mirror topic until the source's ACLs are synced. */
     public static final String LOCK = SYSTEM + "lock";
@@ -47,7 +49,12 @@ public final class AclOwners {
 
     /** Owns the ACLs that deleted mirrors of this source cluster left behind. */
     public static String deletedMirrorOf(String sourceClusterId) {
-        return SYSTEM + "deleted/" + sourceClusterId;
+        return DELETED + sourceClusterId;
+    }
+
+    /** Reverses {@link #deletedMirrorOf}. Empty for any other owner. */
+    public static Optional<String> formerSource(String owner) {
+        return owner.startsWith(DELETED) ? Optional.of(owner.substring(DELETED.length())) : Optional.empty();
     }
 
     /**

@@ -19,7 +19,7 @@ public record SourceBounds(ClusterImage image) implements Authorizer.Bounds {
     private static final Set<AclOperation> OVER_ALL_TOPICS = EnumSet.of(
             AclOperation.ALTER, AclOperation.CLUSTER_ACTION, AclOperation.DELETE, AclOperation.ALTER_CONFIGS);
 
-    /** Groups belong to no source. These rights destroy or move a group's offsets without a right on its topics. */
+    /** Several sources can have a group of the same name. These rights destroy or move a group's offsets without a right on its topics. */
     private static final Set<AclOperation> OVER_ALL_OFFSETS =
             EnumSet.of(AclOperation.DELETE, AclOperation.ALTER_CONFIGS);
 
@@ -27,7 +27,8 @@ public record SourceBounds(ClusterImage image) implements Authorizer.Bounds {
     public boolean counts(Acl allow, AclOperation operation, String name) {
         return switch (allow.type()) {
             case CLUSTER -> !OVER_ALL_TOPICS.contains(operation) || speaksForAll(owners(allow));
-            case GROUP -> !OVER_ALL_OFFSETS.contains(operation) || speaksForAll(owners(allow));
+            case GROUP -> OVER_ALL_OFFSETS.contains(operation) ? speaksForAll(owners(allow)) : isUnclaimed(allow, name);
+            case TRANSACTIONAL_ID -> isUnclaimed(allow, name);
             case TOPIC -> opens(allow, name);
             default -> true;
         };
@@ -44,6 +45,16 @@ public record SourceBounds(ClusterImage image) implements Authorizer.Bounds {
         return !OwnTopics.contains(name) || speaksForAll(owners(allow));
     }
 
+    /**
+     * Nothing but their ACLs ties group IDs and transactional IDs to a source. An ID counts as that of the sources that name it most closely, so that the
+     * wildcard of another one does not let a client join the group or fence the producer.
+     */
+    private boolean isUnclaimed(Acl allow, String name) {
+        Set<String> claimants = image.security().acls().closerOwners(allow, name);
+        return claimants.isEmpty()
+                || claimants.stream().anyMatch(claimant -> AclOwners.speakFor(owners(allow), claimant, this::sourceOf));
+    }
+
     private boolean speaksForAll(Set<String> owners) {
         return image.mirrors().keySet().stream()
                         .allMatch(mirror ->
@@ -56,7 +67,8 @@ public record SourceBounds(ClusterImage image) implements Authorizer.Bounds {
         return image.security().acls().owners(allow);
     }
 
-    private String sourceOf(String mirror) {
-        return MirrorSpec.sourceOf(image.mirrors().get(mirror));
+    private String sourceOf(String owner) {
+        return AclOwners.formerSource(owner)
+                .orElseGet(() -> MirrorSpec.sourceOf(image.mirrors().get(owner)));
     }
 }

@@ -43,16 +43,16 @@ public final class AclTable {
     public record Matches(boolean resourceHasAcls, List<Acl> acls) {}
 
     private final ChunkedMap<Key, ChunkedMap<Acl, Set<String>>> entries;
-    private final ChunkedMap<Resource, Integer> counts;
+    private final ChunkedMap<Resource, ChunkedMap<String, Key>> byResource;
     /** Includes the length of every prefix, so that a lookup tries only those. */
     private final BitSet prefixLengths;
 
     private AclTable(
             ChunkedMap<Key, ChunkedMap<Acl, Set<String>>> entries,
-            ChunkedMap<Resource, Integer> counts,
+            ChunkedMap<Resource, ChunkedMap<String, Key>> byResource,
             BitSet prefixLengths) {
         this.entries = entries;
-        this.counts = counts;
+        this.byResource = byResource;
         this.prefixLengths = prefixLengths;
     }
 
@@ -93,8 +93,35 @@ public final class AclTable {
         return new Matches(found, acls);
     }
 
+    /** The owners of the synced ALLOWs that match the name most closely. Empty if none matches it more closely than this ACL, which must cover it. */
+    public Set<String> closerOwners(Acl acl, String name) {
+        if (!acl.isPrefixed() && !acl.name().equals(Acl.WILDCARD)) {
+            return Set.of();
+        }
+        Set<String> found = syncedOwners(new Resource(acl.type(), false, name));
+        int ownLength = acl.isPrefixed() ? acl.name().length() : 0;
+        for (int length = prefixLengths.previousSetBit(name.length());
+                found.isEmpty() && length > ownLength;
+                length = prefixLengths.previousSetBit(length - 1)) {
+            found = syncedOwners(new Resource(acl.type(), true, name.substring(0, length)));
+        }
+        return found;
+    }
+
+    private Set<String> syncedOwners(Resource resource) {
+        ChunkedMap<String, Key> keys = byResource.get(resource);
+        return keys == null
+                ? Set.of()
+                : keys.values().stream()
+                        .flatMap(key -> entries.get(key).entrySet().stream())
+                        .filter(entry -> !entry.getKey().denies())
+                        .flatMap(entry -> entry.getValue().stream())
+                        .filter(owner -> !owner.equals(MANUAL))
+                        .collect(Collectors.toSet());
+    }
+
     private boolean collect(Resource resource, String principal, List<Acl> acls) {
-        if (!counts.containsKey(resource)) {
+        if (!byResource.containsKey(resource)) {
             return false;
         }
         acls.addAll(entries.getOrDefault(new Key(resource, principal), ChunkedMap.empty())
@@ -137,9 +164,9 @@ public final class AclTable {
     AclTable withOwners(Acl acl, Collection<String> owners) {
         Key key = Key.of(acl);
         ChunkedMap<Acl, Set<String>> acls = entries.getOrDefault(key, ChunkedMap.empty());
-        int others = counts.getOrDefault(key.resource(), 0) - acls.size();
         acls = owners.isEmpty() ? acls.without(acl) : acls.with(acl, Set.copyOf(owners));
-        int count = others + acls.size();
+        ChunkedMap<String, Key> keys = byResource.getOrDefault(key.resource(), ChunkedMap.empty());
+        keys = acls.isEmpty() ? keys.without(key.principal()) : keys.with(key.principal(), key);
         BitSet lengths = prefixLengths;
         if (acl.isPrefixed() && !lengths.get(acl.name().length())) {
             lengths = BitSet.valueOf(lengths.toLongArray());
@@ -147,7 +174,7 @@ public final class AclTable {
         }
         return new AclTable(
                 acls.isEmpty() ? entries.without(key) : entries.with(key, acls),
-                count == 0 ? counts.without(key.resource()) : counts.with(key.resource(), count),
+                keys.isEmpty() ? byResource.without(key.resource()) : byResource.with(key.resource(), keys),
                 lengths);
     }
 }

@@ -16,13 +16,16 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which ACLs of a mirror that has failed over stay, while another one runs. */
@@ -193,6 +196,37 @@ class AclOwnershipTest {
         history.start(new Mirror("second", source("other"), ""), "ordinals");
         assertThat(powers).noneMatch(allowed);
         assertThat(List.of(AclOperation.READ, AclOperation.DESCRIBE)).allMatch(allowed);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"GROUP", "TRANSACTIONAL_ID"})
+    void anIdBelongsToTheSourcesThatNameItMostClosely(AclResource type) {
+        BiFunction<String, String, Acl> allow = (user, name) -> new Acl(
+                type,
+                name,
+                name.endsWith("-") ? PatternType.PREFIXED : PatternType.LITERAL,
+                "User:" + user,
+                "*",
+                AclOperation.ALL,
+                AclPermissionType.ALLOW);
+        Predicate<String> allowed = name -> history.allows(EVE, AclOperation.DESCRIBE, type, name);
+        List<String> ids = List.of("billing", "pay-in", "pay-eu-in", "pay-eu-out", "audit", "other");
+        first.source()
+                .acls()
+                .addAll(List.of(allow.apply("eve", "*"), allow.apply("eve", "pay-eu-"), allow.apply("amy", "audit")));
+        history.start(first, "orders");
+        assertThat(ids).allMatch(allowed);
+
+        Mirror second = new Mirror("second", source("other"), "");
+        Stream.of("billing", "pay-", "pay-eu-out", "audit", "*")
+                .forEach(name -> second.source().acls().add(allow.apply("bob", name)));
+        history.start(second, "ordinals");
+        assertThat(ids).filteredOn(allowed).containsExactly("pay-eu-in", "audit", "other");
+        history.delete(second);
+        assertThat(ids).filteredOn(allowed).containsExactly("pay-eu-in", "audit", "other");
+
+        history.apply(new AclsChanged(AclOwners.MANUAL, List.of(allow.apply("eve", "*")), List.of()));
+        assertThat(ids).allMatch(allowed);
     }
 
     @Test

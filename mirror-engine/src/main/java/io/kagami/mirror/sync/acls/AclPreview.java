@@ -14,6 +14,7 @@ import io.kagami.mirror.sync.acls.core.DestinationAcls;
 import io.kagami.mirror.sync.acls.core.SourceAcls;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.security.LoginMethod;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -39,10 +40,14 @@ public record AclPreview(MirrorContext mirror, SourceCluster source, Collection<
         } else if (!mirror.config().syncs().syncsAcls()) {
             return completedFuture(List.of());
         }
-        return Stages.map(new SourceSecurity(source).acls(mirror.config()), this::findings, this::listingFailed);
+        SourceSecurity security = new SourceSecurity(source);
+        // Without the right to list them, the source is taken to have logins.
+        return Stages.map(security.loginMethods(), methods -> methods, unlisted -> List.<LoginMethod>of())
+                .thenCompose(methods -> Stages.map(
+                        security.acls(mirror.config()), listing -> findings(listing, methods), this::listingFailed));
     }
 
-    private List<MirrorFinding> findings(Optional<SourceAcls> listing) {
+    private List<MirrorFinding> findings(Optional<SourceAcls> listing, List<LoginMethod> methods) {
         DestinationAcls destination = mirror.cluster().acls().snapshot().withSource(mirror.name(), source.pinned());
         List<MirrorFinding> findings = new ArrayList<>();
         if (listing.isPresent()) {
@@ -57,7 +62,7 @@ public record AclPreview(MirrorContext mirror, SourceCluster source, Collection<
                     AccessComparison.of(listed, destination.seenBy(mirror.name()), scope))));
         }
         if (!mirror.config().loginsExclude().includes("")) {
-            SourceAccounts.unusableTopics(mirror, source, destination.seenBy(mirror.name()), Set.of(), topics)
+            SourceAccounts.unusableTopics(mirror, source, destination.seenBy(mirror.name()), Set.of(), methods, topics)
                     .forEach(found -> findings.add(FindingKind.LOGINS.of(Severity.WARNING, found.notice())));
         }
         return findings;

@@ -266,7 +266,7 @@ public final class SourceAccounts {
                 ownName(cluster),
                 unread,
                 failedOver,
-                destination == null || (sourceHasNoLogins() && admitsAnonymous(mirror, destination))
+                destination == null
                         ? List.of()
                         : unusableTopics(
                                 mirror,
@@ -275,6 +275,7 @@ public final class SourceAccounts {
                                 Objects.requireNonNullElse(acls.value, Optional.<SourceAcls>empty())
                                         .map(SourceAcls::acls)
                                         .orElse(Set.of()),
+                                methods.value,
                                 topics),
                 source == null || destination == null ? null : denied(source, destination, topics));
     }
@@ -286,10 +287,8 @@ public final class SourceAccounts {
         return SourceLogins.Denied.of(both, topics, mirror.config().syncs().principals());
     }
 
-    private boolean sourceHasNoLogins() {
-        return methods.value != null
-                && !methods.value.isEmpty()
-                && methods.value.stream().noneMatch(LoginMethod::authenticates);
+    private static boolean hasNoLogins(List<LoginMethod> methods) {
+        return methods != null && !methods.isEmpty() && methods.stream().noneMatch(LoginMethod::authenticates);
     }
 
     /** If the mirror reads the source without a login, so may the applications. They then need no ACL if such clients are super users. */
@@ -298,14 +297,20 @@ public final class SourceAccounts {
                 && destination.superUsers().contains(KafkaPrincipal.ANONYMOUS.toString());
     }
 
-    /** An application that logs in is no super user, whatever the others are. */
+    /**
+     * An application that logs in is no super user, whatever the others are.
+     *
+     * @param methods those of the source's listeners; null or empty if they are unknown
+     */
     static List<MirrorFinding> unusableTopics(
             MirrorContext mirror,
             SourceCluster cluster,
             DestinationAcls destination,
             Set<Acl> source,
+            List<LoginMethod> methods,
             Collection<String> topics) {
-        return admitsAnonymous(mirror, destination) && !mirror.cluster().acls().offersLogins()
+        return admitsAnonymous(mirror, destination)
+                        && (hasNoLogins(methods) || !mirror.cluster().acls().offersLogins())
                 ? List.of()
                 : UnusableTopics.find(destination, source, topics, principal -> isExempt(mirror, cluster, principal));
     }
