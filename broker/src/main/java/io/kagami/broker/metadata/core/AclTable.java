@@ -34,6 +34,19 @@ public final class AclTable {
         }
     }
 
+    /** The number of ACLs of one resource, and of its ALLOWs for each owner but {@link #MANUAL}. */
+    private record Usage(int acls, Map<String, Integer> syncedAllows) {
+        static final Usage NONE = new Usage(0, Map.of());
+
+        Usage plus(Acl acl, Collection<String> owners, int count) {
+            Map<String, Integer> allows = new HashMap<>(syncedAllows);
+            owners.stream()
+                    .filter(owner -> !acl.denies() && !owner.equals(MANUAL))
+                    .forEach(owner -> allows.merge(owner, count, (a, b) -> a + b == 0 ? null : a + b));
+            return new Usage(owners.isEmpty() ? acls : acls + count, Map.copyOf(allows));
+        }
+    }
+
     /**
      * The result of a lookup.
      *
@@ -43,16 +56,16 @@ public final class AclTable {
     public record Matches(boolean resourceHasAcls, List<Acl> acls) {}
 
     private final ChunkedMap<Key, ChunkedMap<Acl, Set<String>>> entries;
-    private final ChunkedMap<Resource, ChunkedMap<String, Key>> byResource;
+    private final ChunkedMap<Resource, Usage> usages;
     /** Includes the length of every prefix, so that a lookup tries only those. */
     private final BitSet prefixLengths;
 
     private AclTable(
             ChunkedMap<Key, ChunkedMap<Acl, Set<String>>> entries,
-            ChunkedMap<Resource, ChunkedMap<String, Key>> byResource,
+            ChunkedMap<Resource, Usage> usages,
             BitSet prefixLengths) {
         this.entries = entries;
-        this.byResource = byResource;
+        this.usages = usages;
         this.prefixLengths = prefixLengths;
     }
 
@@ -109,19 +122,11 @@ public final class AclTable {
     }
 
     private Set<String> syncedOwners(Resource resource) {
-        ChunkedMap<String, Key> keys = byResource.get(resource);
-        return keys == null
-                ? Set.of()
-                : keys.values().stream()
-                        .flatMap(key -> entries.get(key).entrySet().stream())
-                        .filter(entry -> !entry.getKey().denies())
-                        .flatMap(entry -> entry.getValue().stream())
-                        .filter(owner -> !owner.equals(MANUAL))
-                        .collect(Collectors.toSet());
+        return usages.getOrDefault(resource, Usage.NONE).syncedAllows().keySet();
     }
 
     private boolean collect(Resource resource, String principal, List<Acl> acls) {
-        if (!byResource.containsKey(resource)) {
+        if (!usages.containsKey(resource)) {
             return false;
         }
         acls.addAll(entries.getOrDefault(new Key(resource, principal), ChunkedMap.empty())
@@ -164,9 +169,10 @@ public final class AclTable {
     AclTable withOwners(Acl acl, Collection<String> owners) {
         Key key = Key.of(acl);
         ChunkedMap<Acl, Set<String>> acls = entries.getOrDefault(key, ChunkedMap.empty());
+        Usage usage = usages.getOrDefault(key.resource(), Usage.NONE)
+                .plus(acl, owners(acl), -1)
+                .plus(acl, owners, 1);
         acls = owners.isEmpty() ? acls.without(acl) : acls.with(acl, Set.copyOf(owners));
-        ChunkedMap<String, Key> keys = byResource.getOrDefault(key.resource(), ChunkedMap.empty());
-        keys = acls.isEmpty() ? keys.without(key.principal()) : keys.with(key.principal(), key);
         BitSet lengths = prefixLengths;
         if (acl.isPrefixed() && !lengths.get(acl.name().length())) {
             lengths = BitSet.valueOf(lengths.toLongArray());
@@ -174,7 +180,7 @@ public final class AclTable {
         }
         return new AclTable(
                 acls.isEmpty() ? entries.without(key) : entries.with(key, acls),
-                keys.isEmpty() ? byResource.without(key.resource()) : byResource.with(key.resource(), keys),
+                usage.acls() == 0 ? usages.without(key.resource()) : usages.with(key.resource(), usage),
                 lengths);
     }
 }

@@ -222,8 +222,10 @@ class AclOwnershipTest {
                 .forEach(name -> second.source().acls().add(allow.apply("bob", name)));
         history.start(second, "ordinals");
         assertThat(ids).filteredOn(allowed).containsExactly("pay-eu-in", "audit", "other");
+        second.source().acls().remove(allow.apply("bob", "pay-"));
+        history.sync(second);
         history.delete(second);
-        assertThat(ids).filteredOn(allowed).containsExactly("pay-eu-in", "audit", "other");
+        assertThat(ids).filteredOn(allowed.negate()).containsExactly("billing", "pay-eu-out");
 
         history.apply(new AclsChanged(AclOwners.MANUAL, List.of(allow.apply("eve", "*")), List.of()));
         assertThat(ids).allMatch(allowed);
