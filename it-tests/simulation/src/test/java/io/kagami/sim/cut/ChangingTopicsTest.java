@@ -358,6 +358,23 @@ class ChangingTopicsTest {
     }
 
     @Test
+    void theOffsetsOfARecreatedTopicDoNotReachTheOldCopy() {
+        simulate(1, 2, () -> {
+            source.create("t-in", 1);
+            IntStream.range(0, 5).forEach(i -> source.log("t-in", 0).put(record("old")));
+            source.groups.commit("worker", "t-in", 0, 1, -1);
+            start();
+            source.delete("t-in");
+            source.create("t-in", 1);
+            IntStream.range(0, 20).forEach(i -> source.log("t-in", 0).put(record("new")));
+            source.groups.commit("worker", "t-in", 0, 4, -1);
+            world.run(5_000);
+            failOver();
+            assertThat(world.committed("worker", "t-in", 0)).isOne();
+        });
+    }
+
+    @Test
     void theCheckStatesOnlyTheLossThatTheAgeDoesNotImply() {
         simulate(1, 2, () -> {
             world.configs.put("failover.mode", "consistent");

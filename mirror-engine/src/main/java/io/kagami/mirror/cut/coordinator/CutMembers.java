@@ -261,7 +261,10 @@ final class CutMembers {
 
     /** Names the topics in which the source has partitions that the tracker lacks. It may overlap with anything. */
     CompletableFuture<Void> compare() {
-        return undiscovered.read().thenRun(this::updateScope);
+        return undiscovered.read().thenRun(() -> {
+            members.forEach((name, member) -> tracked.onCompared(name, isRecreated(member.local)));
+            updateScope();
+        });
     }
 
     /** Only plain commits wait for the result. After a failure, which {@link SourceCluster} reports, the next call tries again. */

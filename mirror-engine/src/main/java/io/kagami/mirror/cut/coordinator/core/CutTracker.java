@@ -582,7 +582,7 @@ public final class CutTracker {
             admitted = barrier;
         }
         plain.release(write -> {
-            if (write.value() != null || !topics.isGone(write.key().at())) {
+            if (topics.takes(write)) {
                 offsets.onAdmitted(write);
             }
         });

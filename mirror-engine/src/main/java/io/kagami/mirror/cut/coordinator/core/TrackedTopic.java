@@ -21,6 +21,7 @@ final class TrackedTopic {
     private Copying copying = Copying.ACTIVE;
     private boolean transactional;
     private boolean prepared;
+    private boolean recreated;
     private Barrier droppedAt;
 
     TrackedTopic(String name, Phase phase) {
@@ -45,6 +46,14 @@ final class TrackedTopic {
     void onCopying(Copying next) {
         copying = next;
         logs.forEach(TrackedLog::onResumed);
+    }
+
+    boolean isRecreated() {
+        return recreated;
+    }
+
+    void onCompared(boolean hasOtherId) {
+        recreated = hasOtherId;
     }
 
     boolean isTransactional() {

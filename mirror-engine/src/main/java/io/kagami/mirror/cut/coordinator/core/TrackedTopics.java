@@ -171,6 +171,20 @@ public final class TrackedTopics {
         version++;
     }
 
+    /** A listing has shown whether the source's topic has another ID. Unlike the other changes, this one may come at any time. */
+    public void onCompared(String name, boolean recreated) {
+        topics.get(name).onCompared(recreated);
+    }
+
+    /**
+     * Whether a plain commit that has waited for a comparison takes effect. The source deletes a topic's offsets with it, and commits name only the
+     * topic, so those of a recreated one may be its successor's.
+     */
+    boolean takes(CutOffsets.Write write) {
+        TrackedTopic topic = topics.get(write.key().at().topic());
+        return topic == null || (!topic.isRecreated() && (write.value() != null || topic.copying() != Copying.GONE));
+    }
+
     boolean isGone(PartitionName at) {
         TrackedTopic topic = topics.get(at.topic());
         return topic != null && topic.copying() == Copying.GONE;
