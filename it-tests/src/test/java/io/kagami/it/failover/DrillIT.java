@@ -55,7 +55,7 @@ class DrillIT {
 
             // Refused until the session of the drill's application has expired.
             Eventually.succeeds(PATIENCE, () -> cluster.node(2)
-                    .mirrors("restore", "m", "--topics", "all")
+                    .mirrors("restore", "m", "--topics", String.join(",", TOPICS))
                     .ok());
 
             assertThat(offsets(cluster.bootstrap())).isNotEmpty().isEqualTo(offsets(source.bootstrap()));

@@ -250,8 +250,8 @@ class StopIT {
         assertThat(lines.stream().filter(l -> l.contains("endTxnMarker: ABORT")))
                 .hasSize(3 * topics.size());
         assertThat(lines.stream().filter(l -> l.contains("UNKNOWN(10100)")))
-                .as("resets in %s", out)
-                .hasSize(2 * topics.size());
+                .as("resets at both ends of each partition's gap, in %s", out)
+                .hasSize(2 * 2 * topics.size());
         assertThat(lines).noneMatch(l -> l.contains("isvalid: false") || l.contains("Exception"));
     }
 }
