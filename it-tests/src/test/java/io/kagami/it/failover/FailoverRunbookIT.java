@@ -78,8 +78,10 @@ class FailoverRunbookIT {
         follow("4. Fail over");
         assertThat(follow("5. Read the receipt")).contains(TOPICS).contains("RECORDS-BEHIND");
         follow(PROBLEMS, "A client is denied");
+        long gapEnd = Eventually.ends(nodes.bootstrap(), TOPICS).get(ORDERS.toString());
+        assertThat(gapEnd).isGreaterThan(1_000);
         writeAsApplication();
-        assertThat(committedOffset()).isEqualTo(1);
+        assertThat(committedOffset()).as("the group had read everything").isEqualTo(gapEnd);
         assertThat(follow("6. Move the applications")).contains("billing").doesNotContain("Warning:");
         assertThat(committedOffset()).isZero();
         assertThat(nodes.partitions("refunds")).hasSize(6);
