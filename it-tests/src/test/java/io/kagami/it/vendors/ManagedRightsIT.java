@@ -235,9 +235,11 @@ class ManagedRightsIT {
     @Test
     void accountsAreListedByTheirResourceIdsAndMappedToLogins() throws IOException {
         try (VendorProxy proxy = new VendorProxy(source.plaintext(), Profile.CONFLUENT_CLOUD)) {
-            Commands.Output plan = mirror(proxy, "invoices", "ALLOW sa-4711 ALL TOPIC invoices");
+            mirror(proxy, "invoices", "ALLOW sa-4711 ALL TOPIC invoices");
             MoveRun.commit(source.plaintext(), "invoicing", "invoices", 1);
-            assertThat(plan.supported()).doesNotContain("cut");
+            assertThat(kagami.mirrors("plan invoices").exitsWith(0).supported())
+                    .contains("forwarding")
+                    .doesNotContain("cut");
             awaitErrors("invoices", StatusCode.LOGIN_IMPOSSIBLE);
 
             kagami.alter("invoices", "acls.principal.map=User:sa-4711 -> User:billing")

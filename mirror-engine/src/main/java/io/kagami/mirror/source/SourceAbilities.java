@@ -4,6 +4,7 @@ import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.protocol.MirrorMessages.SourceAbility;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Node;
+import io.kagami.protocol.client.admin.GroupCalls;
 import io.kagami.protocol.client.admin.MetadataCalls;
 import java.util.List;
 import java.util.Objects;
@@ -32,12 +33,30 @@ public record SourceAbilities(SourceCluster source) {
 
     private CompletableFuture<List<SourceAbility>> read(int node) {
         return source.connect(node)
-                .thenCompose(broker -> source.flow()
-                        .on(MetadataCalls.withReplicas(CUT_TOPICS)
-                                .sendTo(broker::send)
-                                .whenComplete((response, failure) -> broker.close()))
-                        .thenApply(response -> unlessPrefixed(of(broker, List.copyOf(response.topics())))))
+                .thenCompose(
+                        broker -> source.flow().on(ask(broker).whenComplete((found, failure) -> broker.close())))
+                .thenApply(this::unlessPrefixed)
                 .exceptionally(unreachable -> null);
+    }
+
+    private static CompletableFuture<List<SourceAbility>> ask(Connection broker) {
+        return MetadataCalls.withReplicas(CUT_TOPICS).sendTo(broker::send).thenCompose(response -> {
+            List<MetadataResponseTopic> topics = List.copyOf(response.topics());
+            return hidesMissing(broker, topics).thenApply(hides -> of(broker, topics, hides));
+        });
+    }
+
+    /** Kafka creates each internal topic at its first use, so only a group without the offsets topic shows that a broker with its APIs hides them. */
+    private static CompletableFuture<Boolean> hidesMissing(Connection broker, List<MetadataResponseTopic> topics) {
+        boolean isKafka = Dialect.isKafka(broker);
+        boolean lacksOffsets = topics.stream()
+                .anyMatch(topic -> InternalRecords.OFFSETS_TOPIC.equals(topic.name())
+                        && topic.partitions().isEmpty());
+        return isKafka && lacksOffsets
+                ? GroupCalls.list()
+                        .sendTo(broker::send)
+                        .thenApply(listing -> !listing.groups().isEmpty())
+                : CompletableFuture.completedFuture(!isKafka);
     }
 
     private List<SourceAbility> unlessPrefixed(List<SourceAbility> abilities) {
@@ -50,7 +69,7 @@ public record SourceAbilities(SourceCluster source) {
                         .toList();
     }
 
-    private static List<SourceAbility> of(Connection broker, List<MetadataResponseTopic> cutTopics) {
+    private static List<SourceAbility> of(Connection broker, List<MetadataResponseTopic> cutTopics, boolean hidesMissing) {
         boolean isKafka = Dialect.isKafka(broker);
         return List.of(
                 new SourceAbility(
@@ -58,7 +77,7 @@ public record SourceAbilities(SourceCluster source) {
                 new SourceAbility(
                         SourceAbility.CUT,
                         cutTopics.stream()
-                                .map(topic -> cutObstacle(topic, isKafka))
+                                .map(topic -> cutObstacle(topic, hidesMissing))
                                 .filter(Objects::nonNull)
                                 .findFirst()
                                 .orElse(null)),
@@ -75,10 +94,10 @@ public record SourceAbilities(SourceCluster source) {
         return missing.isEmpty() ? null : "the source does not serve " + missing;
     }
 
-    private static String cutObstacle(MetadataResponseTopic topic, boolean isKafka) {
+    private static String cutObstacle(MetadataResponseTopic topic, boolean hidesMissing) {
         if (topic.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()) {
             return "the mirror may not read " + topic.name();
-        } else if (topic.partitions().isEmpty() && !isKafka) {
+        } else if (topic.partitions().isEmpty() && hidesMissing) {
             return "the source hides " + topic.name();
         }
         return null;

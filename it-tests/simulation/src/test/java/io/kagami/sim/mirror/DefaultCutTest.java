@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.MirrorMessages.SourceAbility;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.Notice;
@@ -272,6 +273,29 @@ class DefaultCutTest {
             world.run(10_000);
             assertCause(errors("all"), StatusCode.CUT_ABSENT, StatusCode.CUT_TOPIC_HIDDEN);
         });
+    }
+
+    @Test
+    void onlyAGroupShowsThatASourceWithoutAnOffsetsTopicAllowsNoCut() {
+        scenario(1, () -> {
+            world.source.hidden.put(Transactions.OFFSETS, Errors.UNKNOWN_TOPIC_OR_PARTITION);
+            world.startMirror();
+            assertThat(cutAbility().obstacle()).isNull();
+
+            world.source.groups.commit("reader", "debits", 0, 0, -1);
+            assertThat(cutAbility().obstacle()).isNotNull();
+
+            world.source.hidden.clear();
+            world.source.hidden.put(Transactions.STATES, Errors.UNKNOWN_TOPIC_OR_PARTITION);
+            assertThat(cutAbility().obstacle()).isNull();
+        });
+    }
+
+    private SourceAbility cutAbility() {
+        return world.operator.check("all").abilities().stream()
+                .filter(ability -> ability.name().equals(SourceAbility.CUT))
+                .findFirst()
+                .orElseThrow();
     }
 
     @Test
