@@ -98,6 +98,14 @@ class ProfilesIT {
         Eventually.succeeds(SOON, () -> kagami.mirrors("check " + mirror).exitsWith(0));
     }
 
+    /** The source's batches show transactions, and it hides the topics that a cut needs. */
+    private static void doWithoutCut(String mirror) {
+        Eventually.succeeds(SOON, () -> assertThat(
+                        kagami.mirrors("check " + mirror).exitsWith(1).findings("ERROR"))
+                .containsExactly(StatusCode.CUT_ABSENT.name()));
+        kagami.alter(mirror, "failover.mode=covered").exitsWith(0);
+    }
+
     @ParameterizedTest
     @EnumSource(names = {"REDPANDA", "EVENT_HUBS", "WARPSTREAM", "MSK_SERVERLESS"})
     void aStandbyServesWhatTheSourceDid(Profile profile, SourceKafka source) throws IOException {
@@ -117,6 +125,9 @@ class ProfilesIT {
             List.of(drained, lost).forEach(topic -> assertSameRecords(source, topic));
             List.of(drained, lost).forEach(topic -> write(source, profile, topic));
             List.of(drained, lost).forEach(topic -> assertSameRecords(source, topic));
+            if (profile.versions().containsKey(ApiKeys.END_TXN) && !profile.has(Profile.Trait.REBUILDS_BATCHES)) {
+                doWithoutCut(mirror);
+            }
             awaitReady(mirror);
             assertThat(kagami.mirrors("check " + mirror).supported()).containsExactly("forwarding");
             kagami.mirrors("verify " + mirror).exitsWith(0);
