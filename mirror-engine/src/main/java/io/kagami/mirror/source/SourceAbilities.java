@@ -33,8 +33,7 @@ public record SourceAbilities(SourceCluster source) {
 
     private CompletableFuture<List<SourceAbility>> read(int node) {
         return source.connect(node)
-                .thenCompose(
-                        broker -> source.flow().on(ask(broker).whenComplete((found, failure) -> broker.close())))
+                .thenCompose(broker -> source.flow().on(ask(broker).whenComplete((found, failure) -> broker.close())))
                 .thenApply(this::unlessPrefixed)
                 .exceptionally(unreachable -> null);
     }
@@ -53,9 +52,8 @@ public record SourceAbilities(SourceCluster source) {
                 .anyMatch(topic -> InternalRecords.OFFSETS_TOPIC.equals(topic.name())
                         && topic.partitions().isEmpty());
         return isKafka && lacksOffsets
-                ? GroupCalls.list()
-                        .sendTo(broker::send)
-                        .thenApply(listing -> !listing.groups().isEmpty())
+                ? GroupCalls.list().sendTo(broker::send).thenApply(listing -> !listing.groups()
+                        .isEmpty())
                 : CompletableFuture.completedFuture(!isKafka);
     }
 
@@ -69,7 +67,8 @@ public record SourceAbilities(SourceCluster source) {
                         .toList();
     }
 
-    private static List<SourceAbility> of(Connection broker, List<MetadataResponseTopic> cutTopics, boolean hidesMissing) {
+    private static List<SourceAbility> of(
+            Connection broker, List<MetadataResponseTopic> cutTopics, boolean hidesMissing) {
         boolean isKafka = Dialect.isKafka(broker);
         return List.of(
                 new SourceAbility(
