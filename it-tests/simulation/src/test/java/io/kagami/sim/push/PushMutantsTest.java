@@ -66,7 +66,7 @@ class PushMutantsTest extends MutantSuite {
             ofBuffer(
                     "a full buffer goes on fetching",
                     Invariant.BOUNDED_BUFFER,
-                    Mutant.edit("mirror/RelayBuffer", "return !waiting.isEmpty() &&", "return waiting.isEmpty() &&")));
+                    Mutant.edit("mirror/copy/fetch/BufferGate", "waits && part.isWanted()", "waits && false")));
 
     PushMutantsTest() {
         super(ALL);
