@@ -217,7 +217,8 @@ public enum Remedy {
             "Before you append any topic, run `kagami mirrors salvage NAME --topics {topic}` and the command that it prints, which compares the schema IDs"),
     REPEAT_SALVAGE("Repeat the command when that is resolved; it continues where it has stopped"),
     CHOOSE_LATER_TOPICS(
-            "To select every later topic, but none that the mirror lacks today, run `kagami mirrors start NAME --topics {pattern}< --exclude {others}>`; see docs/mirror/manage.md. To keep to the present ones, set the mirror config topics.started to an empty value"),
+            "To select every later topic, but none that the mirror lacks today, run `kagami mirrors start NAME --topics {pattern}< --exclude {others}>`;"
+                    + " see docs/mirror/manage.md. To keep to the present ones, set the mirror config topics.started to an empty value"),
     RESTORE_OR_EXCLUDE(
             "After an outage or a migration, move the source's producers and save their records with `kagami mirrors salvage NAME --topics TOPICS`; topics.exclude ends this report",
             new Destructive(

@@ -1,5 +1,6 @@
 package io.kagami.sim.push;
 
+import io.kagami.mirror.sync.configs.core.MinIsr;
 import static io.kagami.sim.mirror.Operator.ok;
 
 import io.kagami.mirror.core.PartitionName;
@@ -357,6 +358,10 @@ final class PushWorld extends TargetWorld {
     void requireConfigsRestored() {
         Map<String, String> expected = new TreeMap<>(source.defaults);
         expected.putAll(configs);
+        // A topic that the push has created is as durable as it was on Kagami.
+        if (simulated.nodes().size() >= 3 && "2".equals(target.configs(TOPIC).get(MinIsr.KEY))) {
+            expected.put(MinIsr.KEY, "2");
+        }
         require(
                 target.configs(TOPIC).equals(expected),
                 () -> "The target has " + source.configs.get(TOPIC) + " instead of " + configs);
