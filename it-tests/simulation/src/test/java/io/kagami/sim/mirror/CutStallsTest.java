@@ -117,12 +117,13 @@ class CutStallsTest {
                     "state",
                     new HashMap<>(Map.of(
                             "cleanup.policy", "compact", "min.cleanable.dirty.ratio", "0.01", "segment.ms", "1500")));
-            world.source.create("hanging", 1);
-            world.source.log("hanging", 0).appendTransactional(8_000);
+            world.source.create("lagging", 1);
+            world.source.log("lagging", 0).appendBatch(1, 8);
+            world.source.log("lagging", 0).delayMs = Integer.MAX_VALUE;
             new Transactions(world.source).register("bank", 7_000, 0, 2).initialize();
             world.configs.put("failover.consistent", "true");
             world.configs.put("failover.consistent.stall.ms", "30000");
-            world.configs.put("topics.include", "state,hanging");
+            world.configs.put("topics.include", "state,lagging");
             world.startMirror();
             world.run(3_000);
 

@@ -1,9 +1,9 @@
 package io.kagami.sim.push;
 
-import io.kagami.mirror.sync.configs.core.MinIsr;
 import static io.kagami.sim.mirror.Operator.ok;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.sync.configs.core.MinIsr;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;

@@ -64,6 +64,7 @@ record CutHolds(
         for (CutScope.Topic topic : session.members().scope().topics()) {
             if (!holds.containsKey(topic.topicId())
                     && !session.tracker().topics().isOutside(topic.name())) {
+                // Until it is replaced, the stored cut has nothing of a topic that it takes for new.
                 boolean limited = limitsReads
                         && mirror.cluster()
                                 .topic(topic.name())
@@ -73,7 +74,7 @@ record CutHolds(
                         topic.topicId(),
                         topic.all().stream()
                                 .map(at -> new CutHold(
-                                        session.startOffset(at),
+                                        limited ? 0 : session.startOffset(at),
                                         Long.MAX_VALUE,
                                         releasesStarts ? Long.MAX_VALUE : sourceStarts.applyAsLong(at),
                                         limited))
