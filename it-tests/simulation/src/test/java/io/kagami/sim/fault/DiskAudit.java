@@ -1,5 +1,6 @@
 package io.kagami.sim.fault;
 
+import io.kagami.mirror.cut.core.CutHold;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.Partition;
 import io.kagami.log.LogView;
@@ -36,8 +37,8 @@ import org.apache.kafka.common.utils.Utils;
 
 /** Checks {@link Invariant#REPAIR} on the ready nodes. It takes only the offsets of each log from the product, and parses the files itself. */
 public final class DiskAudit {
-    /** Replicas differ for a moment during an append or a compaction. */
-    private static final long SETTLE_MS = 20_000;
+    /** Replicas differ for a moment during an append or a compaction, and a consumer waits for a cut that a paused topic holds back. */
+    private static final long SETTLE_MS = 20_000 + CutHold.READ_DELAY_MS_MAX;
 
     private static final long POLL_MS = 700;
     /** Files that nothing reads, or that a clean shutdown writes anew for the next start. */
