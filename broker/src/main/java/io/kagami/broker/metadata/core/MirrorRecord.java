@@ -319,16 +319,26 @@ public sealed interface MirrorRecord extends ClusterRecord {
                 return ClusterRules.unknownMirror(name);
             }
             // A recreate has no active push yet while it deletes the target's topic.
-            if (state.brokers().supports(Feature.ROLE_RULES)
-                    && state.operations().of(name).stream()
-                            .anyMatch(each -> !each.hasEnded() && each.status().kind() == MirrorOperation.Kind.PUSH)) {
-                return Refusal.of(
-                        MirrorError.CLUSTER_MIRROR_NOT_EMPTY,
-                        "Mirror '" + name
-                                + "' is starting a push. Retry when that operation has ended; the mirrors operations command shows its state.");
+            if (state.brokers().supports(Feature.ROLE_RULES) && runs(state, MirrorOperation.Kind.PUSH)) {
+                return busy("starting a push");
             }
+            // The topics are writable before their receipts are written, and those are the only record of the loss.
+            boolean stops = state.brokers().supports(Feature.FORMAT_11)
+                    && (runs(state, MirrorOperation.Kind.STOP) || runs(state, MirrorOperation.Kind.DRAIN));
             return ClusterRules.checkEmpty(state, name, topic -> ClusterRules.replayedRole(state, topic))
-                    .orElse(null);
+                    .orElse(stops ? busy("finishing a failover or a drain") : null);
+        }
+
+        private boolean runs(ClusterState state, MirrorOperation.Kind kind) {
+            return state.operations().of(name).stream()
+                    .anyMatch(each -> !each.hasEnded() && each.status().kind() == kind);
+        }
+
+        private Refusal busy(String work) {
+            return Refusal.of(
+                    MirrorError.CLUSTER_MIRROR_NOT_EMPTY,
+                    "Mirror '" + name + "' is " + work
+                            + ". Retry when that operation has ended; the mirrors operations command shows its state.");
         }
 
         @Override

@@ -59,6 +59,21 @@ class StopTest {
     }
 
     @Test
+    void aMirrorIsNotDeletedBeforeItsFailoverHasItsReceipts() {
+        simulate(world -> {
+            mirrored(world);
+            world.source.stopAll();
+            world.world.node(1).data().slow(20);
+            var failover = world.operator.async(() -> world.operator.stop("all"));
+            for (int attempts = 0; world.operator.delete().errorCode() != 0; attempts++) {
+                assertThat(attempts).isLessThan(100_000);
+            }
+            world.await("the failover", failover::isDone);
+            assertThat(ok(failover.join()).topics()).hasSize(2).allMatch(topic -> topic.loss() != null);
+        });
+    }
+
+    @Test
     void theLagOfAPausedPartitionIncludesLaterLeaderEpochs() {
         simulate(world -> {
             SourceLog log = mirrored(world);
