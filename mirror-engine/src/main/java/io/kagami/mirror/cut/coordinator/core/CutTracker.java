@@ -419,7 +419,7 @@ public final class CutTracker {
         if (last != null) {
             // The commit has listed an earlier topic of the same name.
             commits.lackingMarkers(last).stream()
-                    .filter(log -> log.origin() == TrackedLog.Origin.NEW)
+                    .filter(log -> !log.isOffsetsLog() && (log.origin() == TrackedLog.Origin.NEW || !aboveFloor))
                     .forEach(found::add);
         }
         assumptions.forEach((log, assumption) -> {
