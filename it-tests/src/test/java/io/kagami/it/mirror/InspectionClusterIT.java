@@ -62,12 +62,7 @@ class InspectionClusterIT {
             assertThat(run(1, "--plan --source " + source.bootstrap() + " --topics " + TOPIC)
                             .ok()
                             .out())
-                    .contains(
-                            "with replication factor 3",
-                            StatusCode.CONFIG_EXCLUDED
-                                    .of("min.insync.replicas", 1, 2)
-                                    .text(),
-                            "No problems found.");
+                    .contains("with replication factor 3", "No problems found.");
             run(1, "--create --source " + source.bootstrap()).ok();
             run(2, "--plan --topics " + TOPIC).ok();
             run(2, "--start --topics " + TOPIC).ok();

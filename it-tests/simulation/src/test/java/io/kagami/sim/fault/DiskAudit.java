@@ -1,9 +1,9 @@
 package io.kagami.sim.fault;
 
-import io.kagami.mirror.cut.core.CutHold;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.Partition;
 import io.kagami.log.LogView;
+import io.kagami.mirror.cut.core.CutHold;
 import io.kagami.sim.client.Client;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.Records;
