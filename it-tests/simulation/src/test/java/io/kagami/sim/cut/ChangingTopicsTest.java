@@ -357,13 +357,15 @@ class ChangingTopicsTest {
         });
     }
 
-    @Test
-    void theOffsetsOfARecreatedTopicDoNotReachTheOldCopy() {
+    @ParameterizedTest
+    @ValueSource(ints = {0, 100, 200, 300, 400})
+    void theOffsetsOfARecreatedTopicDoNotReachTheOldCopy(int intoRoundMs) {
         simulate(1, 2, () -> {
             source.create("t-in", 1);
             IntStream.range(0, 5).forEach(i -> source.log("t-in", 0).put(record("old")));
             source.groups.commit("worker", "t-in", 0, 1, -1);
             start();
+            world.run(intoRoundMs);
             source.delete("t-in");
             source.create("t-in", 1);
             IntStream.range(0, 20).forEach(i -> source.log("t-in", 0).put(record("new")));

@@ -15,6 +15,7 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.client.RequestFailed;
+import io.kagami.sim.client.ShareMember;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.source.TransactionalId;
 import io.kagami.sim.source.Transactions;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -338,19 +340,45 @@ class DefaultCutTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 3})
-    void aCommittedReaderNeverGetsWhatTheFailoverDrops(int nodes) {
+    @CsvSource({"1, false", "1, true", "3, false"})
+    void aCommittedReaderNeverGetsWhatTheFailoverDrops(int nodes, boolean stopsCleanly) {
         scenario(nodes, () -> {
             startWithHalfTransfer();
             assertThat(readable("debits")).isOne();
             world.source.stopAll();
             world.run(120_000);
             assertThat(readable("debits")).isOne();
-            world.crash(false);
+            if (stopsCleanly) {
+                world.await("the shutdown", world.world.node(1).stop()::isDone);
+                world.restartAll();
+            } else {
+                world.crash(false);
+            }
+            assertThat(world.applications
+                            .retry(() ->
+                                    world.applications.records.awaitCommitted(new TopicPartition("debits", 0), 2, 0))
+                            .batches())
+                    .as("before the node has the holds")
+                    .isEmpty();
             assertThat(readable("debits")).isOne();
 
             ok(world.operator.stop("all"));
             assertThat(readable("debits")).isOne();
+        });
+    }
+
+    @Test
+    void aShareGroupWithReadCommittedWaitsForTheCutToo() {
+        scenario(1, () -> {
+            startWithHalfTransfer();
+            world.applications.alterConfig(ConfigResource.Type.GROUP, "q", "share.isolation.level", "read_committed");
+            world.applications.alterConfig(ConfigResource.Type.GROUP, "q", "share.auto.offset.reset", "earliest");
+            ShareMember member = new ShareMember(world.applications.client, "q", "a");
+            world.applications.retry(() -> member.join("debits"));
+            assertThat(world.applications.retry(() -> member.fetch(new TopicPartition("debits", 0), 10, false, 3_000)))
+                    .map(ShareMember.Delivery::offset)
+                    .contains(0L)
+                    .doesNotContain(2L);
         });
     }
 

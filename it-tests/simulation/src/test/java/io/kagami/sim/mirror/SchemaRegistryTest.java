@@ -135,7 +135,7 @@ class SchemaRegistryTest {
     @Test
     void aFullDiskDoesNotKeepTheIdsFromBeingSkipped() {
         simulate("_schemas", () -> {
-            world.world.node(1).data().leaveFree(World.FLOOR_BYTES - 1);
+            world.world.node(1).data().leaveFree(World.FLOOR_BYTES / 2);
             world.run(15_000);
             assertThat(codes(failOver().notices())).doesNotContain(StatusCode.REGISTRY_NOT_READY);
             assertThat(ids()).containsExactly(1L, 10_001L);

@@ -22,6 +22,28 @@ class FloorTest extends Script {
     }
 
     @Test
+    void aCommitWhoseMarkerNeverComesTakesOnlyItsTopicOut() {
+        send(2, B);
+        prepare(1, A);
+        state(1, Step.COMPLETE_COMMIT);
+        assertThat(settle()).isFalse();
+        commit(2, B);
+        assertThat(settle()).isTrue();
+        assertThat(topics.isOutside("a")).isTrue();
+        assertThat(topics.isOutside("b")).isFalse();
+    }
+
+    @Test
+    void aCommitThatMayBeThatOfARecreatedTopicTakesNoEffect() {
+        commitPlain("g", A, 1);
+        assertThat(settle()).isTrue();
+        commitPlain("g", A, 4);
+        topics.onCompared("a", true);
+        assertThat(settle()).isTrue();
+        assertThat(offset("g", A)).isOne();
+    }
+
+    @Test
     void aRepeatedCompletionOfAnEarlierCommitTakesNoMoreRoom() {
         assertThat(settle()).isTrue();
         long empty = tracker.size();
