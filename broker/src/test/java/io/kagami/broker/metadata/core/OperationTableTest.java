@@ -119,6 +119,8 @@ class OperationTableTest {
     @Test
     void operationsAreDeletedWithTheirMirror() {
         store(running("a", "t"));
+        assertThat(apply(new MirrorRecord.MirrorDeleted("m"))).isEqualTo(MirrorError.CLUSTER_MIRROR_NOT_EMPTY.code());
+        store(ended("a", List.of()));
         apply(new MirrorRecord.MirrorDeleted("m"));
         assertThat(store(ended("a", List.of()))).isEqualTo(MirrorError.UNKNOWN_CLUSTER_MIRROR.code());
         assertThat(state.operations()).isEqualTo(OperationTable.EMPTY);
