@@ -46,11 +46,12 @@ public final class SourceIdentity {
         logs = comparison;
     }
 
-    /** Completes with the mirrored topics that are not confirmed, and never fails. */
+    /** Completes with the mirrored topics that are not confirmed, and never fails. It includes stopping ones, whose partitions still take what was read. */
     public CompletableFuture<Map<String, Doubt>> confirm(Collection<String> names) {
         List<LocalTopic> topics = names.stream()
                 .flatMap(name -> mirror.cluster().topic(name).stream())
-                .filter(topic -> topic.role().isMirroredBy(mirror.name()))
+                .filter(topic ->
+                        topic.role().isWrittenByMirror() && mirror.name().equals(topic.mirror()))
                 .toList();
         if (topics.isEmpty()) {
             return completedFuture(Map.of());

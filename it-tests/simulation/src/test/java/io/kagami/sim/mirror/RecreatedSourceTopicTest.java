@@ -3,7 +3,9 @@ package io.kagami.sim.mirror;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.disk.DiskCall;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -94,6 +96,27 @@ class RecreatedSourceTopicTest extends PartitionScenarios {
             world.operator.verify("t0"); // It runs every sync at once.
             world.run(70_000);
             assertFailsOverUnchanged(endOffset);
+        });
+    }
+
+    @Test
+    void aSlowFailoverTakesNoOffsetOfARecreatedTopic() {
+        simulate(() -> {
+            begin(true);
+            world.world.node(1).data().under(OwnTopics.MIRROR_STATE).fail(call -> call == DiskCall.WRITE);
+            var failover = world.operator.async(() -> world.operator.stop("t0"));
+            world.await("the stop", () -> world.topic("t0").role().isStopping());
+            create(true, 1, 5);
+            world.source.groups.committed.clear();
+            world.source.groups.commit("billing", "t0", 0, 3, -1);
+            world.source.groups.commit("new", "t0", 0, 4, -1);
+            world.run(2_000);
+            world.world.node(1).data().repair();
+            world.await("the failover", failover::isDone);
+            world.run(15_000);
+            assertThat(world.writable("t0", 0)).isTrue();
+            assertThat(Stream.of("billing", "new").map(group -> world.committed(group, "t0", 0)))
+                    .containsExactly(15L, -1L);
         });
     }
 
