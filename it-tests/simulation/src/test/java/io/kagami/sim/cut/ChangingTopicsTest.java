@@ -376,6 +376,26 @@ class ChangingTopicsTest {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aCommitInAPartitionThatARecreatedTopicLacksDoesNotHoldTheCut(int version) {
+        simulate(1, version, () -> {
+            start();
+            source.create("t-brief", 2);
+            transfer("t-brief");
+            source.delete("t-brief");
+            source.create("t-brief", 1);
+            world.run(15_000);
+            assertRecent();
+            source.create("t-credits", 1);
+            transfer("t-credits");
+            world.run(5_000);
+            failOver();
+            assertExact("t-credits");
+            assertThat(hasCut("t-brief")).isTrue();
+        });
+    }
+
     @Test
     void theCheckStatesOnlyTheLossThatTheAgeDoesNotImply() {
         simulate(1, 2, () -> {

@@ -72,6 +72,8 @@ final class CutMembers {
     private final Set<String> added = new TreeSet<>();
     /** The expected topics that the last metadata has lacked. */
     private Set<String> unknown = Set.of();
+    /** The expected partitions of members that the last metadata has lacked. */
+    private Set<PartitionName> unknownPartitions = Set.of();
 
     private final Map<String, Long> absentSinceMs = new HashMap<>();
 
@@ -378,6 +380,7 @@ final class CutMembers {
             }
         }
         abandonAbsentTopics(metadata);
+        abandonAbsentPartitions();
         locals = topics;
         refreshAtMs = missed.values().stream().reduce(refreshAtMs, Math::min);
         updateScope();
@@ -433,6 +436,19 @@ final class CutMembers {
         }
         refreshAtMs = Math.min(refreshAtMs, member.pauseEndsAtMs);
         return Copying.ACTIVE;
+    }
+
+    /** A commit that lists a partition which two refreshes in a row have lacked is that of an earlier topic with the same name. */
+    private void abandonAbsentPartitions() {
+        Set<PartitionName> before = unknownPartitions;
+        unknownPartitions = tracker.absentPartitions().stream()
+                .filter(at -> members.containsKey(at.topic()) && source.partitions(at.topic()) <= at.partition())
+                .collect(Collectors.toSet());
+        unknownPartitions.stream()
+                .filter(before::contains)
+                .map(PartitionName::topic)
+                .distinct()
+                .forEach(tracked::takeOut);
     }
 
     /** Ends the wait for the topics that have been excluded, that two refreshes in a row have lacked, or that are still not mirrored. */

@@ -146,6 +146,11 @@ public final class TrackedTopics {
         }
     }
 
+    /** No commit waits for the topic until it has entered again. */
+    public void takeOut(String name) {
+        leave(topics.get(name));
+    }
+
     void leave(TrackedTopic topic) {
         replaceLogs(topic, Phase.OUTSIDE, topic.logs.size());
     }
