@@ -126,7 +126,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Mirror {{ $labels.mirror }} has no consistent cut, which is a position in all topics that splits no transaction. A failover now can split or repeat transactions."
+          summary: "Mirror {{ $labels.mirror }} has no consistent cut, which is a position in all topics that splits no transaction. A failover now can split or repeat transactions, or is refused if the mirror demands the cut."
           remedy: "Read the reason in `kagami mirrors describe -- {{ $labels.mirror }}`, and remove it. `kagami help CODE` explains its status code."
 
       - alert: KagamiCutOld
