@@ -2,9 +2,11 @@ package io.kagami.mirror;
 
 import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.config.MirrorConfig;
+import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.config.Settings;
 import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.copy.start.core.StartOffsets;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.role.Command;
@@ -262,6 +264,12 @@ public sealed class MirrorContext permits LeaderContext {
     /** What is started without being named, or null. The patterns of starts rest while all topics are failed over, because the source is then retired. */
     public TopicSelector discovery() {
         TopicSelector configured = config().discovery();
+        // The default of a format 10 coordinator would pause such a topic.
+        if (configured != null
+                && !config().filters().containsKey(MirrorKey.TOPICS_EXCLUDE)
+                && !cluster().supports(Feature.FORMAT_11)) {
+            configured = configured.withoutUnderscored();
+        }
         Collection<LocalTopic> topics = cluster().topicsOf(name);
         return configured == null
                         || topics.isEmpty()

@@ -6,9 +6,9 @@ import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.LogUpkeep.Phases;
 import io.kagami.log.core.Hold;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.core.StreamsTopics;
 import io.kagami.mirror.cut.core.CutHold;
 import io.kagami.mirror.sync.configs.core.HeldRecords;
+import io.kagami.protocol.use.StreamsTopics;
 import java.util.Optional;
 import java.util.function.Supplier;
 

@@ -117,7 +117,7 @@ public final class MirrorConfigReader {
         List<String> patterns = patterns(MirrorKey.TOPICS_EXCLUDE);
         return prefix.isEmpty()
                 ? patterns
-                : Stream.concat(patterns.stream(), Stream.of(TopicSelector.EXCLUDE_DEFAULT))
+                : Stream.concat(patterns.stream(), Stream.of(TopicSelector.UNDERSCORED))
                         .distinct()
                         .toList();
     }

@@ -1,6 +1,7 @@
 package io.kagami.mirror.config;
 
 import io.kagami.mirror.core.StartedTopics;
+import io.kagami.protocol.ClusterTopics;
 import io.kagami.protocol.security.SecurityKeys;
 import java.util.Arrays;
 import java.util.Collections;
@@ -91,9 +92,9 @@ public enum MirrorKey {
                     + "and the last entry that matches a destination name decides. An empty value says that only named topics are mirrored."),
     TOPICS_EXCLUDE(
             "topics.exclude",
-            "__.*",
+            ClusterTopics.PATTERN,
             ConfigDef.Type.LIST,
-            "Regular expressions for topics that are never mirrored. An active "
+            "Regular expressions for topics that are never mirrored, by default those of the cluster itself. An active "
                     + "mirror topic that begins to match is paused, unless it is forwarded."),
     TOPICS_PREFIX(
             "topics.prefix",

@@ -1,15 +1,18 @@
 package io.kagami.mirror.core;
 
+import io.kagami.protocol.ClusterTopics;
 import io.kagami.protocol.status.CommandText;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Include and exclude patterns over topic names: full matches, in time linear in the name; exclude wins. */
 public final class TopicSelector {
-    /** Matches internal topics. */
-    public static final String EXCLUDE_DEFAULT = "__.*";
+    public static final String EXCLUDE_DEFAULT = ClusterTopics.PATTERN;
+    /** The names that get no prefix. */
+    public static final String UNDERSCORED = "__.*";
     /** Stands for every topic that is not excluded. */
     public static final String ALL = "all";
     /** Longest pattern accepted; RE2 programs grow with it. */
@@ -49,6 +52,16 @@ public final class TopicSelector {
     /** Also includes the topics that earlier starts select. */
     public TopicSelector with(StartedTopics further) {
         return new TopicSelector(include, exclude, prefix, further.patterns().isEmpty() ? null : further.compile());
+    }
+
+    /** Also excludes the {@link #UNDERSCORED} names. */
+    public TopicSelector withoutUnderscored() {
+        return new TopicSelector(
+                include,
+                Stream.concat(exclude.stream(), compile(List.of(UNDERSCORED)).stream())
+                        .toList(),
+                prefix,
+                started);
     }
 
     /** Undoes {@link #with}. */

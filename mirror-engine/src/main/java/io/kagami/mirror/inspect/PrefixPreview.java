@@ -2,7 +2,6 @@ package io.kagami.mirror.inspect;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.StreamsTopics;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.sync.acls.core.DestinationAcls;
@@ -13,6 +12,7 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.use.StreamsTopics;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

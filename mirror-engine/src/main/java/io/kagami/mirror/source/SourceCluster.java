@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.StreamsTopics;
 import io.kagami.mirror.core.TopicPrefix;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.loop.Batcher;
@@ -32,6 +31,7 @@ import io.kagami.protocol.client.admin.OffsetQuery;
 import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.use.StreamsTopics;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;

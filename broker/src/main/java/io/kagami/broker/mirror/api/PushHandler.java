@@ -213,7 +213,7 @@ public final class PushHandler {
 
     /** A pattern also selects a topic that is still stopping, so that its refusal is reported. */
     private static boolean isPushable(TopicImage topic, String mirror) {
-        return !topic.name().startsWith("__")
+        return !OwnTopics.contains(topic.name())
                 && (topic.stopping()
                         || RoleRules.decide(topic.role(), Command.PUSH, mirror).proceeds());
     }

@@ -29,6 +29,7 @@ class CompactionGapTest extends PartitionScenarios {
     private void begin(String policy, long tombstoneMs) {
         world.source.configs.put(
                 "t0", Map.of("cleanup.policy", policy, "delete.retention.ms", Long.toString(tombstoneMs)));
+        world.source.holes = 0.9;
         mirror(10);
         world.run(3000);
     }
@@ -73,6 +74,26 @@ class CompactionGapTest extends PartitionScenarios {
 
     private void assertGaps(int count) {
         assertLedger(count, 0, count > 0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aLongPauseIsAGapOnlyIfALaterResponseLacksAnOffset(int gaps) {
+        simulate(() -> {
+            world.configs.put("max.partition.fetch.bytes", "1024");
+            begin();
+            ok(world.operator.pause("t0"));
+            world.source.holes = 0;
+            produce(100);
+            world.source.holes = 0.9 * gaps;
+            produce(5);
+            world.run(LONGER_MS);
+            ok(world.operator.resume("t0"));
+            assertGaps(gaps);
+            world.source.holes = 0.9;
+            produce(5);
+            assertGaps(gaps);
+        });
     }
 
     @Test

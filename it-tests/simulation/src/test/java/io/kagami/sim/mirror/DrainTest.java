@@ -21,6 +21,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Drains, dry runs and lag reports with the default refresh interval, which leaves cached state stale. */
 class DrainTest {
@@ -72,6 +73,23 @@ class DrainTest {
                     .isEqualTo(blocked);
             assertThat(Operator.errorOf(world.operator.drain("t0", 20_000)) != 0)
                     .isEqualTo(blocked);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {8_000, 50_000})
+    void aDrainWaitsUntilASlowProducerHasMissedTwoWrites(long intervalMs) {
+        mirroring(world -> {
+            for (int write = 0; write < 3; write++) {
+                world.run(intervalMs);
+                produce(world);
+            }
+            long lastMs = world.nowMs();
+            assertThat(TargetWorld.codes(ok(world.operator.stop("t0", Permit.DRAIN, Permit.DRY_RUN))))
+                    .contains(StatusCode.DRAIN_AWAITS_QUIET);
+            assertThat(Operator.errorOf(world.operator.drain("t0", 7_000))).isNotZero();
+            ok(world.operator.drain("t0", 120_000));
+            assertThat(world.nowMs() - lastMs).isBetween(2 * intervalMs, 2 * intervalMs + 5_000);
         });
     }
 

@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects that a compacted topic was not fetched for longer than the source keeps tombstones, and records that in the ledger before appending. The time
+ * Detects that a compacted topic lacks offsets after it was not fetched for longer than the source keeps tombstones, and records that in the ledger before appending. The time
  * at which each partition was last caught up is stored periodically, so that a restart hides no gap. Used on the mirror's loop only.
  */
 final class CompactionWatch {
@@ -44,6 +44,8 @@ final class CompactionWatch {
         private long storedMs;
         /** Whether a response was checked for a gap since the partition was assigned to its fetcher. */
         private boolean gapChecked;
+        /** Whether tombstones may have expired, although no fetched offset has lacked its record yet. */
+        private boolean overdue;
         /** Whether nothing was appended since a gap was written to the ledger. */
         private boolean gapWritten;
         /** Whether the copy began with an empty log and has not caught up yet. */
@@ -60,7 +62,7 @@ final class CompactionWatch {
         /** A first copy may take any time: only periods without fetching count as a gap. */
         void onFetched(boolean caughtUp, Moment at) {
             firstCopy &= !caughtUp;
-            if (firstCopy) {
+            if (firstCopy && !overdue) {
                 completeAt = completeAt.max(at);
             }
         }
@@ -100,16 +102,19 @@ final class CompactionWatch {
     /**
      * Returns true if the batches must be fetched again after a ledger entry is written.
      *
+     * @param sparse whether an offset of the response lacks its record; only then can a tombstone be gone
      * @param previousResponseAt time of the previous response on this connection
      */
-    boolean holdsBack(PartitionFetch part, Position at, Moment previousResponseAt) {
+    boolean holdsBack(PartitionFetch part, Position at, boolean sparse, Moment previousResponseAt) {
         Moment now = Moment.now(mirror.executor());
         boolean continuous = part.compaction().gapChecked
+                && !part.compaction().overdue
                 && now.wallMs() - previousResponseAt.earliestMs(mirror.executor()) < PAUSE_MS;
         if (continuous || !mirror.compacted(part.id().topic())) {
             return false;
         }
         part.compaction().gapChecked = true;
+        part.compaction().overdue = false;
         boolean written = part.compaction().gapWritten;
         part.compaction().gapWritten = false; // applies to one response only
         if (at.isEmpty() && !isRelayedAlready(part, at)) {
@@ -126,6 +131,10 @@ final class CompactionWatch {
         }
         if (written || !since.gap(now.wallMs(), retentionMs(part))) {
             return false; // refetching may outlast the retention, but is no new gap
+        }
+        if (!sparse) {
+            part.compaction().overdue = true;
+            return false;
         }
         declare(part, at, since, now);
         return true;

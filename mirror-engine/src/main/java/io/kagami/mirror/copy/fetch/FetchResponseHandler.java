@@ -170,7 +170,10 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             return;
         }
         Position at = local.get();
-        if (compaction.holdsBack(part, at, from.previousResponseAt())) {
+        boolean sparse = walk.batches() > 0
+                && (walk.firstOffset() > requested.offset()
+                        || walk.nextOffset() - walk.firstOffset() != walk.records());
+        if (compaction.holdsBack(part, at, sparse, from.previousResponseAt())) {
             return;
         }
         boolean empty = at.startOffset() == at.endOffset() && !part.isWriting();

@@ -10,7 +10,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
-/** The topics of other vendors that the default of {@code topics.exclude} gets wrong. Changing it would pause or start them in stored mirrors. */
+/** The topics of other vendors that {@code topics.exclude} gets wrong. Adding them to its default would pause them in stored mirrors. */
 public final class VendorTopics {
     /** They name what is known to be internal, because ksqlDB keeps its queries and state under _confluent-ksql-. */
     private static final List<String> INTERNAL_PATTERNS = List.of(
@@ -36,7 +36,7 @@ public final class VendorTopics {
     public static Optional<Notice> excludedOffsets(MirrorConfig config, Collection<String> topics) {
         List<String> excluded = topics.stream()
                 .filter(topic -> topic.startsWith(CONNECT_OFFSETS)
-                        && TopicSelector.EXCLUDE_DEFAULT.equals(config.exclude().excludedBy(topic)))
+                        && TopicSelector.UNDERSCORED.equals(config.exclude().excludedBy(topic)))
                 .sorted()
                 .toList();
         // With a prefix, no filter can select them.

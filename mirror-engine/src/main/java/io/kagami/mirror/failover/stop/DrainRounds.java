@@ -12,6 +12,7 @@ import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.use.TopicUse.Producers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +22,7 @@ import org.apache.kafka.common.protocol.Errors;
 record DrainRounds(MirrorContext mirror, StatusSnapshot statuses, Map<String, ForwardReport> forwards) {
     static final String IN_USE = "applications still use the source";
 
-    DrainRound.Topic of(LocalTopic topic, ClusterMetadata metadata, Map<SourceKey, End> ends) {
+    DrainRound.Topic of(LocalTopic topic, ClusterMetadata metadata, Map<SourceKey, End> ends, DrainSilence silence) {
         ClusterMetadata.Topic onSource = metadata.topics().get(topic.name());
         if (onSource == null || onSource.errorCode() != 0) {
             Errors error = onSource == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.forCode(onSource.errorCode());
@@ -33,6 +34,7 @@ record DrainRounds(MirrorContext mirror, StatusSnapshot statuses, Map<String, Fo
             obstacles.add(
                     StatusCode.DRAIN_PARTITIONS_DIFFER.of(onSource.partitions().size(), parts.size()));
         }
+        silence.obstacle(topic.name()).ifPresent(obstacles::add);
         ForwardReport forwarded = forwards.get(topic.name());
         if (forwarded != null) {
             obstacles.addAll(forwarded.obstacles());
@@ -48,12 +50,14 @@ record DrainRounds(MirrorContext mirror, StatusSnapshot statuses, Map<String, Fo
                                         SourceKey.of(topic, part.id().partition()),
                                         End.unknown("the partition is new")),
                                 mirror.cluster().lacksSpace(part.id())))
-                        .toList());
+                        .toList(),
+                silence.producers(topic.name()));
     }
 
     /** A topic of which the source has told nothing. */
     DrainRound.Topic unread(LocalTopic topic, Notice cause) {
-        return new DrainRound.Topic(topic.name(), forwards.containsKey(topic.name()), List.of(cause), List.of());
+        return new DrainRound.Topic(
+                topic.name(), forwards.containsKey(topic.name()), List.of(cause), List.of(), Producers.NONE);
     }
 
     static String describe(List<Notice> obstacles) {

@@ -79,6 +79,7 @@ final class DrainRun implements Steps<DrainState> {
     private final Syncs syncs;
     private final Switchovers switchovers;
     private final PendingStop stop;
+    private final DrainSilence silence;
     private final Runner<DrainState> runner;
     private final Set<String> discovered = new HashSet<>();
     private Set<String> sourceTopics = Set.of();
@@ -101,10 +102,9 @@ final class DrainRun implements Steps<DrainState> {
         this.switchovers = shared.switchovers();
         this.stop = stop;
         this.observed = new DrainRounds(mirror, statuses, Map.of());
-        // A move has watched the source before it drains, and reads it again after its handover.
-        long stillMs = mirror.isBuffer() ? 0 : Drain.STILL_MS;
+        this.silence = new DrainSilence(mirror, source);
         DrainState first = DrainState.begin(
-                new DrainState.Times(nowMs(), stop.operation().drainTimeoutMs(), leaders.allowanceMs(), stillMs));
+                new DrainState.Times(nowMs(), stop.operation().drainTimeoutMs(), leaders.allowanceMs()));
         this.runner = new Runner<>(mirror.executor(), stop.operation()::hasEnded, this, first);
     }
 
@@ -223,8 +223,9 @@ final class DrainRun implements Steps<DrainState> {
         }
         long requestedAtMs = nowMs();
         return EndOffsets.read(source, SourceKey.of(topics))
-                .thenCompose(
-                        ends -> observe(current, requestedAtMs, (rounds, topic) -> rounds.of(topic, metadata, ends)));
+                .thenCompose(ends -> silence.observe(topics, ends, requestedAtMs)
+                        .thenCompose(read -> observe(
+                                current, requestedAtMs, (rounds, topic) -> rounds.of(topic, metadata, ends, silence))));
     }
 
     /** An interrupted round admits no topic, because that can add results to the operation. */

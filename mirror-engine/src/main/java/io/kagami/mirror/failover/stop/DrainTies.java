@@ -2,11 +2,11 @@ package io.kagami.mirror.failover.stop;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Feature;
-import io.kagami.mirror.core.StreamsTopics;
 import io.kagami.mirror.failover.stop.core.Ties;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.sync.Syncs;
+import io.kagami.protocol.use.StreamsTopics;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;

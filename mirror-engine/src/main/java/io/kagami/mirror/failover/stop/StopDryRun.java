@@ -21,7 +21,6 @@ import io.kagami.mirror.operation.TopicSelection;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LossLedger.Wait;
-import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
@@ -40,6 +39,7 @@ import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.StopForecast;
+import io.kagami.protocol.use.TopicUse.Writes;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -72,7 +72,7 @@ final class StopDryRun {
     private final MissingTopics missingTopics;
     private final Flow flow;
     private final PendingStop stop;
-    private final Map<MirrorPartition, Long> earlierEnds = new HashMap<>();
+    private final DrainSilence silence;
     private Defects defects = Defects.NONE;
     private SourceView view = SourceView.SILENT;
     private Map<String, ForwardReport> forwards = Map.of();
@@ -94,6 +94,7 @@ final class StopDryRun {
         this.missingTopics = shared.discovery().missingTopics();
         this.flow = mirror.flow();
         this.stop = stop;
+        this.silence = new DrainSilence(mirror, source);
     }
 
     /** Reads what only the report needs. */
@@ -121,27 +122,30 @@ final class StopDryRun {
             return CompletableFuture.completedFuture(null);
         }
         List<LocalTopic> topics = stop.selection().topics();
-        return readEarlierEnds(topics)
+        return observeEnds(topics)
                 .thenCombine(hasDirectWrites(topics), Boolean::logicalOr)
-                .thenCompose(watches -> flow.delay(watches ? Drain.STILL_MS : 0));
+                .thenCompose(watches -> watches
+                        ? flow.delay(Drain.STILL_MS)
+                                .thenCompose(later -> observeEnds(topics))
+                                .thenApply(any -> null)
+                        : completedFuture(null));
     }
 
     /** Reads the end offsets of the topics that are not forwarded, and completes with whether there are any. */
-    private CompletableFuture<Boolean> readEarlierEnds(List<LocalTopic> selected) {
+    private CompletableFuture<Boolean> observeEnds(List<LocalTopic> selected) {
         List<LocalTopic> topics = selected.stream()
                 .filter(topic -> topic.role().isFetched() && !topic.isForwarded())
                 .toList();
         if (topics.isEmpty()) {
             return CompletableFuture.completedFuture(false);
         }
-        return flow.within(SOURCE_TIMEOUT_MS, EndOffsets.read(source, SourceKey.of(topics)), Map.of())
-                .thenApply(ends -> {
-                    topics.forEach(topic -> mirror.partitionsOf(topic)
-                            .forEach(id -> Optional.ofNullable(ends.get(SourceKey.of(topic, id.partition())))
-                                    .filter(end -> end.error() == null)
-                                    .ifPresent(end -> earlierEnds.put(id, end.offset()))));
-                    return !ends.isEmpty();
-                });
+        long askedMs = mirror.executor().elapsedMs();
+        return flow.within(
+                SOURCE_TIMEOUT_MS,
+                EndOffsets.read(source, SourceKey.of(topics))
+                        .thenCompose(ends -> silence.observe(topics, ends, askedMs))
+                        .thenApply(observed -> true),
+                false);
     }
 
     /** Whether a forwarded topic has had a direct write that could be one of a running producer. */
@@ -268,7 +272,7 @@ final class StopDryRun {
 
     private DrainRound.Topic round(DrainRounds rounds, LocalTopic topic) {
         return view.metadata()
-                .map(read -> rounds.of(topic, read, view.ends()))
+                .map(read -> rounds.of(topic, read, view.ends(), silence))
                 .orElseGet(() -> rounds.unread(topic, StatusCode.DRAIN_END_UNKNOWN.of("the source does not respond")));
     }
 
@@ -310,7 +314,7 @@ final class StopDryRun {
         List<Notice> delays = new ArrayList<>();
         Set<String> obstacles = new LinkedHashSet<>();
         // The result's other causes name the applications and the changelogs.
-        for (Notice obstacle : topic.lastingObstacles(earlierEnds)) {
+        for (Notice obstacle : topic.lastingObstacles(stop.operation().drainTimeoutMs())) {
             if (!ForwardedTopic.isUnmoved(obstacle)) {
                 obstacles.add(obstacle.cause());
             } else if (forwarded.isInUse(WRITING_MS)) {
@@ -318,6 +322,9 @@ final class StopDryRun {
             } else if (delays.isEmpty()) {
                 delays.add(StatusCode.DRAIN_AWAITS_QUIET.of(Writers.QUIET_MS / 1000));
             }
+        }
+        if (topic.producers().writes() == Writes.PAUSED) {
+            delays.add(StatusCode.DRAIN_AWAITS_QUIET.of(topic.producers().quietSeconds()));
         }
         if (topic.forwarded()
                 && findings.changelogs().apply(topic.name()).stream()

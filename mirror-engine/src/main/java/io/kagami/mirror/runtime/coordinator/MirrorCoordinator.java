@@ -156,7 +156,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.restores = new Restores(mirror, source, leaders, syncs.failoverChanges());
         this.pushes = new Pushes(mirror, term, source.asTarget(), peers, syncs, tails, this::beforeRejoin);
         this.operations = new Operations(mirror, term, this::command);
-        this.undos = new Undos(mirror, leaders, syncs, pushes, tails, operations::submit);
+        this.undos = new Undos(mirror, source, leaders, syncs, pushes, tails, operations::submit);
         this.kept = new KeptRecords(mirror, term, source, leaders, configs, new AcceptSteps());
         this.descriptions = new Descriptions(mirror, source, assessor, receipts, tails::sourceEnds, kept::latest);
     }

@@ -7,6 +7,7 @@ import io.kagami.mirror.ports.LocalGroups.Arrival;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.source.TargetGroups;
+import io.kagami.protocol.ClusterTopics;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.status.Notice;
@@ -64,7 +65,7 @@ final class ForgottenTopics {
         }
         metadataChanged = false;
         List<String> own = mirror.cluster().topicNames().stream()
-                .filter(name -> !name.startsWith("__") && isForgotten(mirror, name))
+                .filter(name -> !ClusterTopics.contains(name) && isForgotten(mirror, name))
                 .sorted()
                 .toList();
         if (due || !own.equals(checked)) {

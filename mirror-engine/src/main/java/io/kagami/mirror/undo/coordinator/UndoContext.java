@@ -10,6 +10,7 @@ import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.push.coordinator.Pushes;
 import io.kagami.mirror.push.coordinator.UndoTarget;
+import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.mirror.undo.core.UndoPlan;
@@ -30,6 +31,7 @@ import org.apache.kafka.common.protocol.Errors;
 /** What the undos of one coordinator share. Used on the mirror's loop only. */
 record UndoContext(
         MirrorContext mirror,
+        SourceCluster source,
         PartitionLeaders leaders,
         Syncs syncs,
         Pushes pushes,

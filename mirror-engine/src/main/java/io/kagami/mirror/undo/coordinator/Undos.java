@@ -21,6 +21,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.coordinator.Pushes;
 import io.kagami.mirror.push.coordinator.UndoTarget;
 import io.kagami.mirror.push.core.SavedTarget;
+import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.mirror.undo.core.LogRewrite;
 import io.kagami.mirror.undo.core.UndoPlan;
@@ -84,6 +85,7 @@ public final class Undos {
     /** @param submit begins or finds the operation of one step */
     public Undos(
             MirrorContext mirror,
+            SourceCluster source,
             PartitionLeaders leaders,
             Syncs syncs,
             Pushes pushes,
@@ -93,7 +95,7 @@ public final class Undos {
         this.plans = new StoredRows<>(mirror, Table.UNDOS, UndoRows::bytes, UndoRows::plan);
         UndoTarget target = pushes.forUndos(topic -> plans.load()
                 .thenApply(loaded -> plans.get(topic).map(UndoPlan::saved).orElse(SavedTarget.NONE)));
-        this.context = new UndoContext(mirror, leaders, syncs, pushes, target, tails.appender(), plans, submit);
+        this.context = new UndoContext(mirror, source, leaders, syncs, pushes, target, tails.appender(), plans, submit);
     }
 
     public void begin() {

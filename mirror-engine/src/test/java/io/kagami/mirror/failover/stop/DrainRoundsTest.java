@@ -27,8 +27,12 @@ class DrainRoundsTest {
         DrainRounds rounds =
                 new DrainRounds(fixture.mirror, new StatusSnapshot(Map.of("t", List.of(status)), List.of()), Map.of());
         return rounds
-                .of(topic, fixture.client.lastMetadata(), Map.of(SourceKey.of(topic, 0), new EndOffsets.End(10, null)))
-                .lastingObstacles(Map.of())
+                .of(
+                        topic,
+                        fixture.client.lastMetadata(),
+                        Map.of(SourceKey.of(topic, 0), new EndOffsets.End(10, null)),
+                        new DrainSilence(fixture.mirror, fixture.source))
+                .lastingObstacles(0)
                 .stream()
                 .map(Notice::code)
                 .toList();

@@ -7,6 +7,8 @@ import io.kagami.mirror.source.EndOffsets.End;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.use.TopicUse.Producers;
+import io.kagami.protocol.use.TopicUse.Writes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,40 +23,39 @@ import java.util.stream.Stream;
 public record DrainRound(List<Topic> topics, long requestedAtMs) {
     private static final String DETAIL = "detail";
 
-    /** @param obstacles those of the topic as a whole */
-    public record Topic(String name, boolean forwarded, List<Notice> obstacles, List<Partition> partitions) {
+    /**
+     * @param obstacles those of the topic as a whole
+     * @param producers on the source
+     */
+    public record Topic(
+            String name, boolean forwarded, List<Notice> obstacles, List<Partition> partitions, Producers producers) {
         /** A forwarded topic need not be idle, because its switch proves the end offsets. */
-        public List<Notice> judge(
-                Map<MirrorPartition, Drain> before, Map<MirrorPartition, Drain> after, long atMs, long stillMs) {
+        public List<Notice> judge(Map<MirrorPartition, Drain> reached, long atMs) {
             List<Notice> all = new ArrayList<>(obstacles);
             for (Partition part : partitions) {
                 Optional<Notice> obstacle = forwarded ? part.openTransaction() : part.incompleteness();
                 if (obstacle.isEmpty() && !forwarded) {
-                    Drain drain = Drain.after(before.get(part.id()), part.end().offset(), atMs);
-                    after.put(part.id(), drain);
-                    obstacle = drain.isIdleFor(stillMs)
-                            ? Optional.empty()
-                            : Optional.of(StatusCode.DRAIN_NOT_IDLE.of(stillMs / 1000));
+                    reached.put(part.id(), new Drain(part.end().offset(), atMs));
                 }
                 obstacle.map(part::about).ifPresent(all::add);
+            }
+            if (all.isEmpty() && !forwarded && !producers.haveStopped()) {
+                all.add(StatusCode.DRAIN_NOT_IDLE.of(producers.quietSeconds()));
             }
             return all;
         }
 
-        /**
-         * What a drain would wait for until its timeout, if nothing changes.
-         *
-         * @param earlierEnds the source's end offsets of {@link Drain#STILL_MS} ago
-         */
-        public List<Notice> lastingObstacles(Map<MirrorPartition, Long> earlierEnds) {
+        /** What a drain would wait for until its timeout, if nothing changes. */
+        public List<Notice> lastingObstacles(long timeoutMs) {
             List<Notice> all = new ArrayList<>(
                     obstacles.stream().filter(obstacle -> !passes(obstacle)).toList());
             if (forwarded) {
                 return all;
             }
-            if (partitions.stream()
-                    .anyMatch(part -> part.end().offset() > earlierEnds.getOrDefault(part.id(), Long.MAX_VALUE))) {
+            if (producers.writes() == Writes.ACTIVE) {
                 all.add(StatusCode.DRAIN_PRODUCERS.of());
+            } else if (producers.writes() == Writes.PAUSED && producers.remainingMs() > timeoutMs) {
+                all.add(StatusCode.DRAIN_NOT_IDLE.of(producers.quietSeconds()));
             }
             for (Partition part : partitions) {
                 part.incompleteness()

@@ -63,15 +63,8 @@ public record DrainState(
         END
     }
 
-    /**
-     * @param allowanceMs the additional time for a request to all leaders of a large mirror
-     * @param stillMs how long the source's end offsets must not change
-     */
-    public record Times(long startedAtMs, long timeoutMs, long allowanceMs, long stillMs) {
-        public Times(long startedAtMs, long timeoutMs, long allowanceMs) {
-            this(startedAtMs, timeoutMs, allowanceMs, Drain.STILL_MS);
-        }
-
+    /** @param allowanceMs the additional time for a request to all leaders of a large mirror */
+    public record Times(long startedAtMs, long timeoutMs, long allowanceMs) {
         public long deadlineMs() {
             return startedAtMs + timeoutMs;
         }
@@ -108,9 +101,7 @@ public record DrainState(
     public DrainState afterRound(DrainRound observed, Ties ties, long nowMs) {
         Map<String, List<Notice>> waiting = new HashMap<>();
         Map<MirrorPartition, Drain> ends = new HashMap<>();
-        observed.topics()
-                .forEach(topic -> waiting.put(
-                        topic.name(), topic.judge(round.ends, ends, observed.requestedAtMs(), times.stillMs)));
+        observed.topics().forEach(topic -> waiting.put(topic.name(), topic.judge(ends, observed.requestedAtMs())));
         waiting.values().removeIf(List::isEmpty);
         List<String> complete = observed.topics().stream()
                 .map(DrainRound.Topic::name)
@@ -183,7 +174,7 @@ public record DrainState(
 
     public DrainState afterProof(Map<MirrorPartition, Long> proven, long nowMs) {
         Map<MirrorPartition, Drain> ends = new HashMap<>(round.ends);
-        proven.forEach((id, end) -> ends.putIfAbsent(id, Drain.after(null, end, nowMs)));
+        proven.forEach((id, end) -> ends.putIfAbsent(id, new Drain(end, nowMs)));
         return to(Step.END, topics, new Round(round.waiting, round.complete, round.forwarded, ends, round.lateAtMs));
     }
 

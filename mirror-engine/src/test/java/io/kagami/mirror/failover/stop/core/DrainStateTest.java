@@ -11,6 +11,8 @@ import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.Statuses;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.use.TopicUse.Producers;
+import io.kagami.protocol.use.TopicUse.Writes;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -24,7 +26,11 @@ class DrainStateTest {
 
     private static Topic topic(PartitionStatus status, long sourceEnd) {
         return new Topic(
-                status.id().topic(), false, List.of(), List.of(new Partition(status, new End(sourceEnd, null), false)));
+                status.id().topic(),
+                false,
+                List.of(),
+                List.of(new Partition(status, new End(sourceEnd, null), false)),
+                Producers.NONE);
     }
 
     private static Topic topic(String name, long end, long sourceEnd) {
@@ -36,7 +42,12 @@ class DrainStateTest {
     }
 
     private static Topic forwarded(String name, Notice... obstacles) {
-        return new Topic(name, true, List.of(obstacles), List.of());
+        return new Topic(name, true, List.of(obstacles), List.of(), Producers.NONE);
+    }
+
+    private static Topic written(String name, Writes writes, long remainingMs) {
+        return new Topic(
+                name, false, List.of(), complete(name).partitions(), new Producers(writes, 60_000, remainingMs));
     }
 
     private void round(long atMs, Topic... topics) {
@@ -58,7 +69,6 @@ class DrainStateTest {
     }
 
     private void syncBoth(Map<String, List<Notice>> failures) {
-        round(0, complete("a"), complete("b"));
         round(Drain.STILL_MS, complete("a"), complete("b"));
         sync(failures);
     }
@@ -68,16 +78,16 @@ class DrainStateTest {
         syncBoth(Map.of());
         round(6_000, complete("a"), complete("b"));
         assertStep(Step.END, "a", "b");
-        assertThat(state.round().ends().get(Statuses.id("a"))).isEqualTo(new Drain(10, 0, 6_000));
+        assertThat(state.round().ends().get(Statuses.id("a"))).isEqualTo(new Drain(10, 6_000));
     }
 
     @Test
-    void theIdleTimeBeginsAgainWithEachNewRecord() {
-        round(0, complete("a"));
-        round(4_000, topic("a", 11, 11));
-        round(8_999, topic("a", 11, 11));
-        assertWaits("a", StatusCode.DRAIN_NOT_IDLE);
-        round(9_000, topic("a", 11, 11));
+    void aCompleteTopicWaitsUntilItsProducersHaveStopped() {
+        for (Writes writes : List.of(Writes.UNPROVEN, Writes.ACTIVE, Writes.PAUSED)) {
+            round(0, written("a", writes, 1));
+            assertWaits("a", StatusCode.DRAIN_NOT_IDLE);
+        }
+        round(9_000, complete("a"));
         assertStep(Step.COMPARE, "a");
     }
 
@@ -99,13 +109,16 @@ class DrainStateTest {
 
     @Test
     void aPreviewNamesOnlyTheObstaclesThatLast() {
-        assertThat(topic("a", 9, 10).lastingObstacles(Map.of(Statuses.id("a"), 10L)))
+        assertThat(topic("a", 9, 10).lastingObstacles(LATE_MS)).isEmpty();
+        assertThat(forwarded("a", UNDECIDED).lastingObstacles(LATE_MS)).isEmpty();
+        assertThat(written("a", Writes.PAUSED, LATE_MS).lastingObstacles(LATE_MS))
                 .isEmpty();
-        assertThat(forwarded("a", UNDECIDED).lastingObstacles(Map.of())).isEmpty();
-        assertThat(complete("a").lastingObstacles(Map.of(Statuses.id("a"), 9L)))
+        assertThat(written("a", Writes.PAUSED, LATE_MS + 1).lastingObstacles(LATE_MS))
+                .containsExactly(StatusCode.DRAIN_NOT_IDLE.of(60));
+        assertThat(written("a", Writes.ACTIVE, 1).lastingObstacles(LATE_MS))
                 .containsExactly(StatusCode.DRAIN_PRODUCERS.of());
         assertThat(topic(Statuses.failed("a", 1, StatusCode.LOG_OFFLINE.of()), 10)
-                        .lastingObstacles(Map.of()))
+                        .lastingObstacles(LATE_MS))
                 .singleElement()
                 .matches(obstacle -> obstacle.is(StatusCode.DRAIN_NOT_MIRRORING));
     }
@@ -137,7 +150,6 @@ class DrainStateTest {
 
     @Test
     void aTopicThatCompletesAfterTheLastSyncIsNotDrained() {
-        round(0, complete("a"), forwarded("b", DENIED));
         round(LATE_MS, complete("a"), forwarded("b", DENIED));
         sync(Map.of());
         round(LATE_MS + 1, complete("a"), forwarded("b"));
@@ -226,7 +238,10 @@ class DrainStateTest {
     @Test
     void anUnreadableEndAndATransactionAtOffsetZeroAreObstacles() {
         Partition unread = new Partition(Statuses.mirroring("a", 10, -1, -1), new End(-1, "denied"), false);
-        round(0, new Topic("a", false, List.of(), List.of(unread)), topic(Statuses.mirroring("b", 10, -1, 0), 10));
+        round(
+                0,
+                new Topic("a", false, List.of(), List.of(unread), Producers.NONE),
+                topic(Statuses.mirroring("b", 10, -1, 0), 10));
         assertWaits("a", StatusCode.DRAIN_END_UNKNOWN);
         assertWaits("b", StatusCode.DRAIN_OPEN_TRANSACTION);
     }
@@ -234,9 +249,9 @@ class DrainStateTest {
     @Test
     void aLagLastsOnAFullDisk() {
         Partition full = new Partition(Statuses.mirroring("a", 9, -1, -1), new End(10, null), true);
-        assertThat(new Topic("a", false, List.of(), List.of(full)).lastingObstacles(Map.of()))
+        assertThat(new Topic("a", false, List.of(), List.of(full), Producers.NONE).lastingObstacles(LATE_MS))
                 .extracting(Notice::code)
                 .containsExactly(StatusCode.DRAIN_DISK_FULL.name());
-        assertThat(forwarded("a", DENIED).lastingObstacles(Map.of())).containsExactly(DENIED);
+        assertThat(forwarded("a", DENIED).lastingObstacles(LATE_MS)).containsExactly(DENIED);
     }
 }

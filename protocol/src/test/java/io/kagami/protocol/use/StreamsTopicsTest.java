@@ -1,4 +1,4 @@
-package io.kagami.mirror.core;
+package io.kagami.protocol.use;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

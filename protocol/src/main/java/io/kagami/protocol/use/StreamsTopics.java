@@ -1,5 +1,7 @@
-package io.kagami.mirror.core;
+package io.kagami.protocol.use;
 
+import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
@@ -23,6 +25,18 @@ public final class StreamsTopics {
     /** Kafka Streams purges such a topic after it has read it. Use {@link #isRepartitionOf} where the topic's groups are known. */
     public static boolean isRepartition(String topic) {
         return REPARTITION.matcher(topic).matches();
+    }
+
+    /** The longest of the known application IDs that begins the name of an internal topic. */
+    public static Optional<String> application(String topic, Predicate<String> known) {
+        if (isChangelog(topic) || isRepartition(topic)) {
+            for (int end = topic.lastIndexOf('-'); end >= 0; end = topic.lastIndexOf('-', end - 1)) {
+                if (known.test(topic.substring(0, end))) {
+                    return Optional.of(topic.substring(0, end));
+                }
+            }
+        }
+        return Optional.empty();
     }
 
     /** The application ID is both the ID of the group and the prefix of its internal topics. */
