@@ -96,6 +96,8 @@ final class Admission {
         MirrorResponse response = move.relay().push(names);
         failures.addAll(Finding.failures(response, names));
         refuse(plan.admitted(), failures);
+        failures.forEach(failure -> names.remove(failure.topic()));
+        new TargetCopies(move).onPushed(names);
     }
 
     private Optional<Finding> create(NewTopic topic) {

@@ -10,6 +10,7 @@ import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.command.Times;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.use.StreamsTopics;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -284,12 +285,17 @@ final class Copy {
     }
 
     private Optional<Outcome> awaitApplications(List<String> wanted, List<String> active) {
-        if (waitingSinceMs == null) {
-            waitingSinceMs = Pauses.nowMs();
-        }
         GroupReader.Listing groups = source.refreshGroups(true);
         if (!groups.denied().isEmpty()) {
             return Optional.of(failed(List.of(Planner.deniedGroups(groups))));
+        }
+        List<Finding> refusals = new ArrayList<>(request.force() ? List.of() : gaps(active));
+        if (waitingSinceMs == null) {
+            refusals.addAll(move.splitApplications(wanted, groups, this::isSettled));
+            waitingSinceMs = Pauses.nowMs();
+        }
+        if (!refusals.isEmpty()) {
+            return Optional.of(failed(refusals));
         }
         Users users = source.users(active, !request.force());
         move.screen().awaiting(users);
@@ -312,15 +318,38 @@ final class Copy {
                 State.FAILED, wanted, plan, users, users.isEmpty() ? stall(List.of(), List.of()) : List.of(inUse)));
     }
 
+    /** Whether the applications of the finishing topics need not wait for this one. */
+    private boolean isSettled(String topic) {
+        return request.excludes(request.selection(), topic)
+                || request.excludes(state.selection(), topic)
+                || (state.topics().containsKey(topic)
+                        && state.topics().get(topic).stage() == Stage.FINISHED);
+    }
+
+    /** The operator must accept that records are missing. Kafka Streams deletes those of a repartition topic when it has processed them. */
+    private List<Finding> gaps(List<String> topics) {
+        return state.losses(topics).stream()
+                .filter(loss -> loss.is(StatusCode.RETENTION_GAP) && !StreamsTopics.isRepartition(loss.topic()))
+                .map(loss -> new Finding(
+                        loss.code(), loss.topic(), loss.text() + ". The topic can finish without them", Fix.FORCE))
+                .toList();
+    }
+
     /**
-     * Empty if the source has got another topic meanwhile, which must move too.
+     * Empty if the source has got another topic or further records meanwhile, which must move too.
      *
      * @param handedOver the open topics, which are all handed over
      */
     private Optional<Outcome> conclude(List<String> handedOver) {
-        List<Finding> failures = new ArrayList<>(finish.confirm(
-                handedOver,
-                state.topicsIn(Stage.FINISHED).stream().filter(scope).toList()));
+        List<String> earlier =
+                state.topicsIn(Stage.FINISHED).stream().filter(scope).toList();
+        source.readAll();
+        if (finishing
+                && finish.reopen(
+                        Stream.concat(handedOver.stream(), earlier.stream()).toList())) {
+            return Optional.empty();
+        }
+        List<Finding> failures = new ArrayList<>(finish.confirm(handedOver, earlier));
         if (failures.isEmpty()
                 && source.topics().stream()
                         .anyMatch(name -> scope.test(name) && !state.topics().containsKey(name))) {

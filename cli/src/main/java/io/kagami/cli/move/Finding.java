@@ -30,6 +30,7 @@ record Finding(String code, String topic, String text, Fix fix) {
         RETENTION_MAY_WIN,
         ACLS_MISSING,
         USERS_MISSING,
+        APPLICATION_SPLIT,
         STILL_MOVING,
         ABANDONED,
         SOURCE_IN_USE,
@@ -52,6 +53,8 @@ record Finding(String code, String topic, String text, Fix fix) {
     enum Fix {
         NONE,
         START_OVER,
+        /** The target may have the only copy of some records, which no command deletes. */
+        SAVE_AND_START_OVER,
         ABANDON,
         FORCE
     }

@@ -2,6 +2,8 @@ package io.kagami.cli.move;
 
 import io.kagami.cli.move.Finding.Code;
 import io.kagami.cli.move.Finding.Fix;
+import io.kagami.cli.move.MoveState.Stage;
+import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Offsets;
 import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -146,12 +148,53 @@ final class Finish {
     }
 
     /**
-     * Stores the handed-over topics as finished, unless the source has changed since.
+     * Takes the topics back into the copy to which the source has added records since their handover, unless an application has begun on the target. It
+     * returns whether there are any.
+     */
+    boolean reopen(List<String> topics) {
+        Map<String, Receipt> receipts = move.relay().receipts();
+        List<String> late = topics.stream()
+                .filter(topic -> receipts.containsKey(topic)
+                        && excess(receipts.get(topic), source.watch().ends(List.of(topic))) > 0)
+                .toList();
+        if (late.isEmpty()) {
+            return false;
+        }
+        GroupReader.Listing onTarget = GroupReader.read(move.target().wire(), group -> true);
+        TargetCopies copies = new TargetCopies(move);
+        List<String> untouched = copies.own(late.stream()
+                .filter(topic -> isUnread(receipts.get(topic), onTarget))
+                .toList());
+        if (untouched.isEmpty()) {
+            return false;
+        }
+        move.screen()
+                .say("The source has received further records for " + TopicNotes.names(untouched)
+                        + ", which are copied now. Do not start the applications on the target yet.");
+        copies.onEnded(untouched);
+        untouched.forEach(
+                topic -> move.change(topic, before -> before.withLateOffsets(0).in(Stage.COPYING)));
+        move.warn(Finding.failures(move.relay().endPush(untouched, true), untouched));
+        drained = null;
+        return true;
+    }
+
+    /** Whether no group of the target has members for the topic, or other offsets than the handover has given it. */
+    static boolean isUnread(Receipt receipt, GroupReader.Listing onTarget) {
+        Map<String, Map<TopicPartition, Long>> given = new HashMap<>();
+        receipt.groups().forEach(row -> given.computeIfAbsent(row.group(), any -> new HashMap<>())
+                .put(new TopicPartition(receipt.topic(), row.partition()), row.offset()));
+        return onTarget.within(List.of(receipt.topic())).entrySet().stream()
+                .allMatch(group -> group.getValue().active().isEmpty()
+                        && group.getValue().offsets().equals(given.get(group.getKey())));
+    }
+
+    /**
+     * Stores the handed-over topics as finished, unless the last reading shows that the source has changed since.
      *
      * @param earlier finished topics, of which only the source's end offsets are checked again
      */
     List<Finding> confirm(List<String> handedOver, List<String> earlier) {
-        source.readAll();
         Map<String, Receipt> receipts = move.relay().receipts();
         List<Finding> failures = new ArrayList<>();
         for (String topic : Stream.concat(handedOver.stream(), earlier.stream()).toList()) {
@@ -191,8 +234,8 @@ final class Finish {
         return Optional.of(Code.SOURCE_CHANGED.of(
                 name,
                 lack.text()
-                        + ". Stop the producers on the source. Then send those records to the target and repeat the command with --finish --force, or copy the topic anew",
-                Fix.START_OVER));
+                        + ". Stop the producers on the source. --finish copies those records as long as no application has used the target's topic."
+                        + " Otherwise send them there yourself, and repeat the command with --finish --force"));
     }
 
     /** The offsets of the receipt's topic that lie beyond it. */
@@ -213,6 +256,14 @@ final class Finish {
         }
         Map<String, Map<TopicPartition, Long>> found =
                 offsets(GroupReader.read(move.target().wire(), expected::containsKey), topics);
+        // Kafka stores a share group's offset one acknowledgement late, so the handover gives an idle one the end
+        // offset.
+        expected.forEach((name, offsets) -> {
+            if (source.watch().groups().groups().get(name).share() && found.containsKey(name)) {
+                found.get(name)
+                        .replaceAll((partition, offset) -> Math.min(offset, offsets.getOrDefault(partition, offset)));
+            }
+        });
         Map<TopicPartition, Long> starts =
                 new Offsets(move.source().wire()).starts(move.source().existing(topics));
         List<String> different =

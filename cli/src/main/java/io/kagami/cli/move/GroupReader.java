@@ -21,6 +21,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -31,11 +32,17 @@ final class GroupReader {
     /**
      * @param active the topics that its members use, as far as the cluster shows them
      */
-    record Group(Map<TopicPartition, Long> offsets, Set<String> active) {
+    record Group(Map<TopicPartition, Long> offsets, Set<String> active, boolean share) {
+        /** Those for which it has offsets or members. */
+        Set<String> topics() {
+            return Stream.concat(offsets.keySet().stream().map(TopicPartition::topic), active.stream())
+                    .collect(Collectors.toSet());
+        }
+
         Group within(Collection<String> topics) {
             Map<TopicPartition, Long> kept = new HashMap<>(offsets);
             kept.keySet().removeIf(partition -> !topics.contains(partition.topic()));
-            return new Group(kept, active.stream().filter(topics::contains).collect(Collectors.toSet()));
+            return new Group(kept, active.stream().filter(topics::contains).collect(Collectors.toSet()), share);
         }
 
         boolean isEmpty() {
@@ -95,7 +102,11 @@ final class GroupReader {
                     offsets.put(row.partition(), wire.value(row.result(), what).offset());
                 }
             }
-            into.groups().put(name, new Group(offsets, active(wire.value(described.get(name), what), offsets)));
+            into.groups()
+                    .put(
+                            name,
+                            new Group(
+                                    offsets, active(wire.value(described.get(name), what), offsets), listed.isShare()));
         }
     }
 

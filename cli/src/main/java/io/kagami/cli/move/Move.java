@@ -9,6 +9,7 @@ import io.kagami.cli.view.ExitCode;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.ClusterTopics;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.ClusterMetadata;
@@ -65,7 +66,11 @@ final class Move implements AutoCloseable {
         }
         Predicate<String> scope = request.narrows() ? request.filters().apply(request.selection()) : name -> true;
         if (request.startOver()) {
-            new StartOver(move).ask(chosen(Stage.values()), request.yes());
+            List<String> names = chosen(Stage.values());
+            List<Finding> lastCopies = new StartOver(move).ask(names, request.yes());
+            if (!lastCopies.isEmpty()) {
+                return outcome(State.REFUSED, names, lastCopies);
+            }
         }
         boolean keeps = state.exists() && request.narrows();
         Selection selection = keeps ? state.selection() : state.selection().changedBy(request.selection());
@@ -111,14 +116,28 @@ final class Move implements AutoCloseable {
         } else {
             target.identify();
         }
-        return checkClusters(source.cluster(), target.cluster(), state).stream().toList();
+        return checkClusters(source.cluster(), target.cluster(), state)
+                .or(() -> Optional.of(Code.SAME_CLUSTER.of(
+                                null,
+                                "--from and --to are the same cluster, with the ID "
+                                        + Printable.of(source.cluster().id())))
+                        .filter(same -> !request.abandon()
+                                && source.cluster().id().equals(target.cluster().id())
+                                && Side.isSameCluster(source.metadata(null), target.metadata(null))))
+                .stream()
+                .toList();
     }
 
     static Optional<Finding> checkClusters(MoveState.Cluster source, MoveState.Cluster target, MoveState state) {
-        if (state.exists()
-                && !(source.id().equals(state.source().id())
-                        && target.id().equals(state.target().id()))) {
-            boolean swapped = target.id().equals(state.source().id());
+        // Where both clusters have one ID, only the addresses tell them apart.
+        boolean swapped = state.exists()
+                && target.id().equals(state.source().id())
+                && (!source.id().equals(target.id())
+                        || target.servers().equals(state.source().servers()));
+        if (swapped
+                || (state.exists()
+                        && !(source.id().equals(state.source().id())
+                                && target.id().equals(state.target().id())))) {
             return Optional.of(Code.OTHER_CLUSTER.of(
                     null,
                     (swapped ? "--from and --to are swapped" : "these are not the clusters of the directory's move")
@@ -128,20 +147,15 @@ final class Move implements AutoCloseable {
                             + state.target().servers()
                             + " (cluster ID " + Printable.of(state.target().id()) + ")"));
         }
-        return Optional.of(Code.SAME_CLUSTER.of(
-                        null, "--from and --to are the same cluster, with the ID " + Printable.of(source.id())))
-                .filter(same -> source.id().equals(target.id()));
+        return Optional.empty();
     }
 
     /** Empty if the copy may begin. */
     private Optional<Outcome> planAndAccept(Selection selection, Copy copy) {
-        ClusterMetadata all = move.source().metadata(null);
         Predicate<String> selected = request.filters().apply(selection);
         ClusterMetadata added = Side.only(
-                all,
-                name -> Side.isUserTopic(all.topics().get(name))
-                        && selected.test(name)
-                        && !state.topics().containsKey(name));
+                move.source().userTopics(),
+                name -> selected.test(name) && !state.topics().containsKey(name));
         List<Finding> unknown = unknownTopics(selection, added.topics().keySet());
         if (!unknown.isEmpty()) {
             return Optional.of(outcome(State.REFUSED, List.of(), unknown));
@@ -152,7 +166,13 @@ final class Move implements AutoCloseable {
         screen.status("Planning the move of " + Numbers.of(added.topics().size(), "topic"));
         AclCopy.Mode aclMode =
                 AclCopy.Mode.of(acls, request.noAcls(), !added.topics().isEmpty());
-        plan = move.planner().plan(added, copy.observe(added), aclTopics, aclMode, true);
+        GroupReader.Listing groups = copy.observe(added);
+        plan = move.planner().plan(added, groups, aclTopics, aclMode, true);
+        plan.refusals()
+                .addAll(move.splitApplications(
+                        added.topics().keySet(),
+                        groups,
+                        name -> state.topics().containsKey(name) || request.excludes(selection, name)));
         screen.plan(
                 move.source().cluster(),
                 move.target().cluster(),
@@ -174,7 +194,7 @@ final class Move implements AutoCloseable {
                     "Kafka cannot undo the writes to the target",
                     "Copy to " + move.target().cluster().servers() + "?");
             // Another move may have begun while the prompt waited.
-            List<Finding> used = Planner.used(move.target(), move.target().existing(plan.admitted()));
+            List<Finding> used = move.planner().used(move.target().existing(plan.admitted()));
             if (!used.isEmpty()) {
                 return Optional.of(outcome(State.REFUSED, plan.admitted(), used));
             }
@@ -203,7 +223,11 @@ final class Move implements AutoCloseable {
         return missing.isEmpty()
                 ? List.of(Code.NO_TOPIC.of(null, "the source has no selected topic" + remedy))
                 : missing.stream()
-                        .map(name -> Code.NO_TOPIC.of(name, "the source has no such topic" + remedy))
+                        .map(name -> Code.NO_TOPIC.of(
+                                name,
+                                ClusterTopics.contains(name)
+                                        ? "the topic has the state of the cluster itself, and does not move"
+                                        : "the source has no such topic" + remedy))
                         .toList();
     }
 
@@ -254,12 +278,17 @@ final class Move implements AutoCloseable {
                         && topics.get(name).isPushed()
                         && !topics.get(name).isHandedOver())
                 .toList();
+        TargetCopies copies = new TargetCopies(move);
+        List<String> own = request.force() ? List.of() : copies.own(pushed);
         MirrorResponse response = relay().endPush(pushed, request.force());
         List<Finding> failures = Finding.failures(response, pushed);
         move.warn(Finding.warnings(response));
         List<String> ended = names.stream()
                 .filter(name -> failures.stream().noneMatch(failure -> name.equals(failure.topic())))
                 .toList();
+        if (!own.isEmpty()) {
+            copies.onEnded(own.stream().filter(ended::contains).toList());
+        }
         move.setStage(ended, Stage.ABANDONED);
         move.stopFetching(ended);
         return outcome(failures.isEmpty() ? State.ABANDONED : State.FAILED, ended, failures);
@@ -311,6 +340,10 @@ final class Move implements AutoCloseable {
         }
         if (node != null) {
             node.close();
+        }
+        if (state.topicsIn(Stage.COPYING).isEmpty()
+                && state.topicsIn(Stage.STARTING_OVER).isEmpty()) {
+            move.directory().forgetCredentials();
         }
         if (!interrupted) {
             Runtime.getRuntime().removeShutdownHook(onSignal);

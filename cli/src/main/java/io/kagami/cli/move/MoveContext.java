@@ -1,6 +1,7 @@
 package io.kagami.cli.move;
 
 import io.kagami.cli.move.MoveState.Stage;
+import io.kagami.cli.move.MoveState.Written;
 import io.kagami.protocol.ledger.Receipt;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -69,7 +70,26 @@ final class MoveContext {
     }
 
     Planner planner() {
-        return new Planner(source, target, relay);
+        return new Planner(
+                source,
+                target,
+                relay,
+                name -> state.topics().containsKey(name)
+                        ? state.topics().get(name).written()
+                        : Written.UNKNOWN);
+    }
+
+    /**
+     * The refusals for topics whose applications need others too. A topic that the target has got in another way is not missing.
+     *
+     * @param settled whether a topic need not move with these
+     */
+    List<Finding> splitApplications(Collection<String> names, GroupReader.Listing groups, Predicate<String> settled) {
+        Set<String> onTarget = target.userTopics().topics().keySet();
+        return Applications.read(source, groups)
+                .split(
+                        names,
+                        name -> !settled.test(name) && (state.topics().containsKey(name) || !onTarget.contains(name)));
     }
 
     /** Those that have been printed. */

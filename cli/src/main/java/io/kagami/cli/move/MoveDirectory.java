@@ -24,6 +24,7 @@ final class MoveDirectory implements AutoCloseable {
     private static final String STATE = "move.json";
     private static final String RECEIPT = "receipt.json";
     private static final String NODE = "buffer";
+    private static final String KEY = "mirror-secrets.key";
     private static final String LOG = "move.log";
 
     private final Path path;
@@ -138,6 +139,15 @@ final class MoveDirectory implements AutoCloseable {
 
     Path node() {
         return path.resolve(NODE);
+    }
+
+    /** Deletes the key with which the node has encrypted them. Each command gives them to the node again. */
+    void forgetCredentials() {
+        try {
+            Files.deleteIfExists(node().resolve(KEY));
+        } catch (IOException e) {
+            throw unusable(path, e);
+        }
     }
 
     Path log() {

@@ -1,5 +1,6 @@
 package io.kagami.cli.move;
 
+import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -20,6 +21,11 @@ record MoveRequest(
         boolean startOver,
         boolean force,
         long timeoutMs) {
+    /** Whether the operator has said that the topic stays on the source. */
+    boolean excludes(Selection from, String topic) {
+        return !filters.apply(new Selection(List.of(), from.exclude())).test(topic);
+    }
+
     /** Whether the selection picks topics of an existing move, instead of defining the move. */
     boolean narrows() {
         return finish || abandon || startOver;

@@ -230,6 +230,14 @@ final class MoveScreen {
                     + Printable.list(
                             users.producers().entrySet(), MoveScreen::written, screen.live() ? ROWS_MAX : 1_000)));
         }
+        if (!users.quietSeconds().isEmpty()) {
+            lines.addAll(screen.fit("  A producer may be between two writes, so these must stay silent: "
+                    + Printable.list(
+                            users.quietSeconds().entrySet(),
+                            topic -> topic.getKey() + " for " + topic.getValue() + " s",
+                            screen.live() ? ROWS_MAX : 1_000)
+                    + ". If it has stopped, --force does not wait."));
+        }
         if (!users.unstable().isEmpty()) {
             lines.addAll(screen.fit("  Open transactions hold back the copy of: "
                     + Printable.list(users.unstable().keySet(), Printable::of, screen.live() ? ROWS_MAX : 1_000)));
@@ -390,6 +398,9 @@ final class MoveScreen {
             switch (dir == null ? Finding.Fix.NONE : finding.fix()) {
                 case START_OVER ->
                     lines.add("  To delete the target's copy and copy again: "
+                            + command("--start-over", "--topics", words));
+                case SAVE_AND_START_OVER ->
+                    lines.add("  To copy again, save what only the target has, delete the topic there, and run: "
                             + command("--start-over", "--topics", words));
                 case ABANDON -> lines.add("  To leave it out: " + command("--abandon", "--topics", words));
                 case FORCE -> lines.add("  To do so, repeat the command with --finish --force.");

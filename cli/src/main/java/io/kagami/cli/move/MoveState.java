@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
@@ -40,29 +41,57 @@ final class MoveState {
      * @param lateOffsets those that the source has received after the finish, as a command has last reported them
      * @param losses by code, why the target lacks records or group offsets. Every receipt repeats them.
      */
-    record Topic(Stage stage, double bytesPerOffset, boolean urgent, long lateOffsets, Map<String, String> losses) {
+    record Topic(
+            Stage stage,
+            double bytesPerOffset,
+            boolean urgent,
+            long lateOffsets,
+            Map<String, String> losses,
+            Written written) {
         Topic(Stage stage, double bytesPerOffset, boolean urgent) {
-            this(stage, bytesPerOffset, urgent, 0, Map.of());
+            this(stage, bytesPerOffset, urgent, 0, Map.of(), Written.UNKNOWN);
         }
 
         /** A new copy has none of the old one's losses. */
         Topic in(Stage next) {
-            return next == Stage.STARTING_OVER
+            return stage == Stage.STARTING_OVER && next == Stage.COPYING
                     ? new Topic(next, bytesPerOffset, urgent)
-                    : new Topic(next, bytesPerOffset, urgent, lateOffsets, losses);
+                    : new Topic(next, bytesPerOffset, urgent, lateOffsets, losses, written);
+        }
+
+        Topic with(Written changed) {
+            return new Topic(stage, bytesPerOffset, urgent, lateOffsets, losses, changed);
         }
 
         Topic withLoss(Finding loss) {
             Map<String, String> all = new TreeMap<>(losses);
             all.put(loss.code(), loss.text());
-            return new Topic(stage, bytesPerOffset, urgent, lateOffsets, all);
+            return new Topic(stage, bytesPerOffset, urgent, lateOffsets, all, written);
         }
 
         /** The operator must accept the new number. */
         Topic withLateOffsets(long late) {
             Map<String, String> others = new TreeMap<>(losses);
             others.remove(Finding.Code.SOURCE_CHANGED.name());
-            return new Topic(stage, bytesPerOffset, urgent, late, others);
+            return new Topic(stage, bytesPerOffset, urgent, late, others, written);
+        }
+    }
+
+    /**
+     * What the move has written to the target. An ID is {@link Uuid#ZERO_UUID} where it is unknown.
+     *
+     * @param ends by partition, when the push ended; empty while it runs, or if somebody else had written
+     */
+    record Written(Uuid sourceId, Uuid targetId, List<Long> ends) {
+        static final Written UNKNOWN = new Written(Uuid.ZERO_UUID, Uuid.ZERO_UUID, List.of());
+
+        /** Whether a topic of the target has no other records, given that its push has ended. */
+        boolean isAll(Uuid id, List<Long> found) {
+            return found.stream().allMatch(end -> end == 0) || (targetId.equals(id) && ends.equals(found));
+        }
+
+        static boolean differ(Uuid stored, Uuid found) {
+            return !stored.equals(Uuid.ZERO_UUID) && !stored.equals(found);
         }
     }
 
@@ -150,7 +179,12 @@ final class MoveState {
                         "lateOffsets",
                         topic.lateOffsets(),
                         "losses",
-                        topic.losses()))));
+                        topic.losses(),
+                        "written",
+                        new TreeMap<>(Map.of(
+                                "sourceId", topic.written().sourceId().toString(),
+                                "targetId", topic.written().targetId().toString(),
+                                "ends", topic.written().ends()))))));
         json.put("topics", rows);
         json.put("pendingAcls", pendingAcls.stream().map(Acl::fields).toList());
         return json;
@@ -184,7 +218,8 @@ final class MoveState {
                         field(row, "bytesPerOffset", Number.class).doubleValue(),
                         field(row, "urgent", Boolean.class),
                         field(row, "lateOffsets", Long.class),
-                        texts(field(row, "losses", Map.class)))));
+                        texts(field(row, "losses", Map.class)),
+                        written(((Map<?, ?>) row).get("written")))));
         for (Object row : field(json, "pendingAcls", List.class)) {
             state.pendingAcls.add(new Acl(
                     AclResource.valueOf(text(row, "resourceType")),
@@ -196,6 +231,16 @@ final class MoveState {
                     AclPermissionType.valueOf(text(row, "permissionType"))));
         }
         return state;
+    }
+
+    /** @param json null in a directory of format 10 */
+    private static Written written(Object json) {
+        return json == null
+                ? Written.UNKNOWN
+                : new Written(
+                        Uuid.fromString(text(json, "sourceId")),
+                        Uuid.fromString(text(json, "targetId")),
+                        words(json, "ends").stream().map(Long::valueOf).toList());
     }
 
     private static Cluster cluster(Map<?, ?> json) {

@@ -54,9 +54,14 @@ record Outcome(
     /**
      * @param producers the IDs of those that have recently written, by topic, as far as the source tells
      * @param unstable by topic, the offsets from its first open transactions on, which cannot be copied yet
+     * @param quietSeconds by topic, the silence that shows that a slow producer has stopped
      */
-    record Users(SortedMap<String, List<String>> producers, List<String> groups, SortedMap<String, Long> unstable) {
-        static final Users NONE = new Users(new TreeMap<>(), List.of(), new TreeMap<>());
+    record Users(
+            SortedMap<String, List<String>> producers,
+            List<String> groups,
+            SortedMap<String, Long> unstable,
+            SortedMap<String, Long> quietSeconds) {
+        static final Users NONE = new Users(new TreeMap<>(), List.of(), new TreeMap<>(), new TreeMap<>());
 
         boolean isEmpty() {
             return producers.isEmpty() && groups.isEmpty();

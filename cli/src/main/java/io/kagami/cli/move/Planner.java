@@ -1,6 +1,7 @@
 package io.kagami.cli.move;
 
 import io.kagami.cli.move.Finding.Code;
+import io.kagami.cli.move.MoveState.Written;
 import io.kagami.cli.wire.Offsets;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -42,13 +44,15 @@ final class Planner {
     private final Side source;
     private final Side target;
     private final Supplier<Relay> relay;
+    private final Function<String, Written> written;
     private final List<Finding> refusals = new ArrayList<>();
     private final List<Finding> warnings = new ArrayList<>();
     private final List<NewTopic> creations = new ArrayList<>();
     private final Map<String, Notice> noFillers = new HashMap<>();
 
     /** @param relay waits for the node, which starts while the clusters are read */
-    Planner(Side source, Side target, Supplier<Relay> relay) {
+    Planner(Side source, Side target, Supplier<Relay> relay, Function<String, Written> written) {
+        this.written = written;
         this.source = source;
         this.target = target;
         this.relay = relay;
@@ -134,26 +138,25 @@ final class Planner {
     /** Returns the replication factor of each topic that the target has. */
     private Map<String, Integer> checkTargetTopics(Set<String> names) {
         ClusterMetadata metadata = target.existing(names);
-        refusals.addAll(used(target, metadata));
+        refusals.addAll(used(metadata));
         return metadata.topics().isEmpty()
                 ? Map.of()
                 : TopicSurvey.replicas(target, List.copyOf(metadata.topics().keySet()));
     }
 
-    /** The refusals for those of the target's topics that have been written to. */
-    static List<Finding> used(Side target, ClusterMetadata metadata) {
-        return new Offsets(target.wire())
-                .ends(metadata).entrySet().stream()
-                        .filter(end -> end.getValue() > 0)
-                        .map(end -> end.getKey().topic())
-                        .distinct()
-                        .sorted()
-                        .map(
-                                name -> Code.TARGET_TOPIC_USED.of(
-                                        name,
-                                        "the target's topic has been written to. Check that --from and --to are not swapped. To continue an earlier move, specify its --dir."
-                                                + " If that is lost, delete the topic on the target; or leave it out with --exclude"))
-                        .toList();
+    /** The refusals for those of the target's topics that have other records than this move has left there. */
+    List<Finding> used(ClusterMetadata metadata) {
+        Map<String, List<Long>> ends = Side.byTopic(new Offsets(target.wire()).ends(metadata));
+        return ends.keySet().stream()
+                .filter(name ->
+                        !written.apply(name).isAll(metadata.topics().get(name).topicId(), ends.get(name)))
+                .sorted()
+                .map(
+                        name -> Code.TARGET_TOPIC_USED.of(
+                                name,
+                                "the target's topic has been written to. Check that --from and --to are not swapped. To continue an earlier move, specify its --dir."
+                                        + " Otherwise leave the topic out with --exclude, or save its records and delete it on the target"))
+                .toList();
     }
 
     private void checkTargetGroups(Set<String> groups) {

@@ -3,23 +3,35 @@ package io.kagami.cli.move;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.connection.MirrorLogin;
 import io.kagami.cli.file.StoreUpload;
+import io.kagami.cli.wire.Offsets;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.ClusterTopics;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.MetadataCalls;
+import io.kagami.protocol.client.admin.OffsetQuery;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /** The source or the target of a move. */
 final class Side implements AutoCloseable {
     private static final int FRAME_BYTES_MAX = 256 << 20;
+    /** On a busy machine, the first connection competes with the start of this JVM and of the node. */
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
+
     private static final String REQUEST_TIMEOUT = "request.timeout.ms";
 
     private final String role;
@@ -41,7 +53,7 @@ final class Side implements AutoCloseable {
                         List.of(servers.split(",")),
                         config.getOrDefault("client.id", "kagami-move"),
                         Duration.ofMillis(Long.parseLong(requestTimeoutMs)),
-                        Duration.ofSeconds(10),
+                        CONNECT_TIMEOUT,
                         -1,
                         FRAME_BYTES_MAX)
                 .withSecurity(login.client());
@@ -99,7 +111,36 @@ final class Side implements AutoCloseable {
     }
 
     static boolean isUserTopic(ClusterMetadata.Topic topic) {
-        return !topic.internal() && !topic.name().startsWith("__");
+        return !topic.internal() && !ClusterTopics.contains(topic.name());
+    }
+
+    ClusterMetadata userTopics() {
+        ClusterMetadata all = metadata(null);
+        return only(all, name -> isUserTopic(all.topics().get(name)));
+    }
+
+    /** By topic and partition. It throws unless every leader responds. */
+    Map<String, List<Long>> offsets(ClusterMetadata metadata, OffsetQuery query) {
+        return byTopic(new Offsets(wire).require(Offsets.leaders(metadata), query));
+    }
+
+    static Map<String, List<Long>> byTopic(Map<TopicPartition, Long> offsets) {
+        return offsets.keySet().stream()
+                .sorted(Comparator.comparingInt(TopicPartition::partition))
+                .collect(Collectors.groupingBy(
+                        TopicPartition::topic, Collectors.mapping(offsets::get, Collectors.toList())));
+    }
+
+    /** Clusters that run one container image have the same ID, but neither an address nor a topic ID in common. */
+    static boolean isSameCluster(ClusterMetadata one, ClusterMetadata other) {
+        Set<Uuid> ids = one.topics().values().stream()
+                .map(ClusterMetadata.Topic::topicId)
+                .collect(Collectors.toSet());
+        return one.clusterId().equals(other.clusterId())
+                && (!Collections.disjoint(one.nodes().values(), other.nodes().values())
+                        || other.topics().values().stream()
+                                .anyMatch(topic ->
+                                        !topic.topicId().equals(Uuid.ZERO_UUID) && ids.contains(topic.topicId())));
     }
 
     /** How many brokers know the topic, whose creation or deletion reaches them one by one. */

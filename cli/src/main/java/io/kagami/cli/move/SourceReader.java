@@ -2,9 +2,10 @@ package io.kagami.cli.move;
 
 import io.kagami.cli.wire.Offsets;
 import io.kagami.protocol.client.ClusterMetadata;
-import io.kagami.protocol.client.admin.LogCalls;
+import io.kagami.protocol.use.TopicUse;
+import io.kagami.protocol.use.TopicUse.Producers;
+import io.kagami.protocol.use.TopicUse.Writes;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -14,11 +15,10 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.message.DescribeProducersResponseData.ProducerState;
-import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Reads the source for a {@link SourceWatch}, as often as the size of the cluster allows. */
 final class SourceReader {
@@ -81,9 +81,7 @@ final class SourceReader {
     }
 
     private void readTopics() {
-        ClusterMetadata all = source.metadata(null);
-        ClusterMetadata selected =
-                Side.only(all, name -> Side.isUserTopic(all.topics().get(name)) && wanted.test(name));
+        ClusterMetadata selected = Side.only(source.userTopics(), wanted);
         readEnds(selected);
         topics = selected.topics().keySet();
     }
@@ -92,8 +90,8 @@ final class SourceReader {
     void readEnds(ClusterMetadata selected) {
         long askedMs = Pauses.nowMs();
         Offsets offsets = new Offsets(source.wire());
-        Map<TopicPartition, Long> stable = offsets.stableEnds(selected);
         Map<TopicPartition, Long> ends = offsets.ends(selected);
+        Map<TopicPartition, Long> stable = offsets.stableEnds(selected);
         Set<String> incomplete = new HashSet<>();
         selected.topics().forEach((name, topic) -> topic.partitions().forEach(info -> {
             TopicPartition partition = new TopicPartition(name, info.partition());
@@ -102,7 +100,6 @@ final class SourceReader {
             }
         }));
         ends.keySet().removeIf(partition -> incomplete.contains(partition.topic()));
-        stable.keySet().retainAll(ends.keySet());
         watch.onEnds(ends, stable, askedMs, Pauses.nowMs());
         metadata = selected;
     }
@@ -114,50 +111,52 @@ final class SourceReader {
         return listing;
     }
 
-    Outcome.Users users(Collection<String> names, boolean members) {
-        SourceWatch.Users users = watch.users(names, members);
+    /** Reads how the producers have written to those of the topics that have become still. */
+    private void readHistories(Collection<String> names) {
+        Set<String> due = names.stream()
+                .filter(name -> watch.use(name).filter(TopicUse::needsHistory).isPresent())
+                .collect(Collectors.toSet());
+        if (!due.isEmpty()) {
+            long beganMs = Pauses.nowMs();
+            new SourceProducers(source)
+                    .histories(Side.only(metadata, due::contains), watch.ends(due))
+                    .forEach((name, history) -> watch.use(name).orElseThrow().onHistory(history, beganMs));
+        }
+    }
+
+    /** @param patient see {@link SourceWatch#users} */
+    Outcome.Users users(Collection<String> names, boolean patient) {
+        readHistories(names);
+        SourceWatch.Users users = watch.users(names, patient);
         if (!users.written().isEmpty()) {
             producersPace.run(2 * EVERY_MS, () -> producers = producers(users.written()));
         }
         SortedMap<String, List<String>> written = new TreeMap<>();
-        users.written().forEach(topic -> written.put(topic, producers.getOrDefault(topic, List.of())));
-        return new Outcome.Users(written, users.groups(), watch.unstable(names));
+        SortedMap<String, Long> quietSeconds = new TreeMap<>();
+        users.written().forEach((topic, found) -> {
+            written.put(topic, producers.getOrDefault(topic, List.of()));
+            if (found.writes() == Writes.PAUSED) {
+                quietSeconds.put(topic, found.quietSeconds());
+            }
+        });
+        return new Outcome.Users(written, users.groups(), watch.unstable(names), quietSeconds);
     }
 
-    /** Kafka shows only idempotent producers, from 2.8 on, and their transactional IDs from 3.0 on. */
-    private Map<String, List<String>> producers(List<String> names) {
-        if (!source.supports(ApiKeys.DESCRIBE_PRODUCERS)) {
-            return Map.of();
-        }
-        Map<Integer, List<TopicPartition>> byLeader = new HashMap<>();
-        names.forEach(name -> metadata.topics().get(name).partitions().forEach(info -> byLeader.computeIfAbsent(
-                        info.leader(), leader -> new ArrayList<>())
-                .add(new TopicPartition(name, info.partition()))));
-        Map<Long, String> transactionalIds = transactionalIds();
-        long sinceMs = InstantSource.system().millis() - RECENT_MS;
+    /** By topic, the names of those that have recently written. */
+    private Map<String, List<String>> producers(Map<String, Producers> written) {
+        SourceProducers reader = new SourceProducers(source);
+        LongFunction<String> names = reader.names();
+        long wallMs = InstantSource.system().millis();
         Map<String, Set<String>> found = new HashMap<>();
-        byLeader.forEach((leader, partitions) -> source.wire()
-                .call(leader, LogCalls.producers(partitions))
-                .forEach((partition, result) -> {
-                    for (ProducerState producer : result.ok() ? result.value() : List.<ProducerState>of()) {
-                        if (producer.lastTimestamp() >= sinceMs || producer.currentTxnStartOffset() >= 0) {
-                            found.computeIfAbsent(partition.topic(), topic -> new TreeSet<>())
-                                    .add(transactionalIds.getOrDefault(
-                                            producer.producerId(), "producer ID " + producer.producerId()));
-                        }
-                    }
-                }));
+        reader.describe(Side.only(metadata, written::containsKey)).forEach((partition, states) -> {
+            long sinceMs =
+                    wallMs - Math.max(RECENT_MS, written.get(partition.topic()).quietMs());
+            states.stream()
+                    .filter(state -> state.lastTimestamp() >= sinceMs || state.currentTxnStartOffset() >= 0)
+                    .forEach(state -> found.computeIfAbsent(partition.topic(), topic -> new TreeSet<>())
+                            .add(names.apply(state.producerId())));
+        });
         return found.entrySet().stream()
                 .collect(Collectors.toMap(Map.Entry::getKey, entry -> List.copyOf(entry.getValue())));
-    }
-
-    private Map<Long, String> transactionalIds() {
-        Map<Long, String> ids = new HashMap<>();
-        if (source.supports(ApiKeys.LIST_TRANSACTIONS)) {
-            metadata.nodes()
-                    .keySet()
-                    .forEach(broker -> ids.putAll(source.wire().call(broker, LogCalls.transactionalIds())));
-        }
-        return ids;
     }
 }

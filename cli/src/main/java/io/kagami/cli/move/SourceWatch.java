@@ -1,77 +1,67 @@
 package io.kagami.cli.move;
 
-import io.kagami.cli.move.GroupReader.Group;
+import io.kagami.protocol.use.TopicUse;
+import io.kagami.protocol.use.TopicUse.Producers;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 
 /** Tells from successive readings of the source who still uses its topics. */
 final class SourceWatch {
-    /** A topic is idle when nothing has changed for this long. */
+    /** The least silence that a finish accepts. */
     static final long IDLE_MS = 3_000;
 
     /**
-     * @param written topics that have just grown, or have an open transaction
-     * @param groups those that have members, or have just committed
+     * @param written the topics whose producers have not stopped
+     * @param groups those that have members, or still commit
      */
-    record Users(List<String> written, List<String> groups) {
-        static final Users NONE = new Users(List.of(), List.of());
-    }
-
-    /** @param seen false for the first reading, which does not show a change */
-    private record Change(long atMs, boolean seen) {}
+    record Users(SortedMap<String, Producers> written, List<String> groups) {}
 
     private final Map<TopicPartition, Long> ends = new HashMap<>();
     private final Map<TopicPartition, Long> stableEnds = new HashMap<>();
-    private final Map<String, Change> written = new HashMap<>();
-    private final Map<String, Map<String, Change>> committed = new HashMap<>();
+    private final Map<String, TopicUse> uses = new HashMap<>();
     private GroupReader.Listing groups;
-    private long endsAskedMs;
-    private long groupsAskedMs;
-    private long groupsFirstReadMs;
 
-    /** The readings must cover all partitions of their topics. */
+    /** The readings must cover all partitions of their topics. The last stable offsets must be the later one, or a write would look like a transaction. */
     void onEnds(
             Map<TopicPartition, Long> highWatermarks, Map<TopicPartition, Long> lastStable, long askedMs, long nowMs) {
-        written.keySet()
-                .retainAll(highWatermarks.keySet().stream()
-                        .map(TopicPartition::topic)
-                        .collect(Collectors.toSet()));
-        Set<String> known = Set.copyOf(written.keySet());
-        highWatermarks.forEach((partition, end) -> {
-            if (!end.equals(ends.get(partition))) {
-                written.put(partition.topic(), new Change(nowMs, known.contains(partition.topic())));
-            }
-        });
         ends.clear();
         ends.putAll(highWatermarks);
         stableEnds.clear();
-        stableEnds.putAll(lastStable);
-        endsAskedMs = askedMs;
+        ends.forEach((partition, end) -> stableEnds.put(partition, Math.min(end, lastStable.get(partition))));
+        Map<String, List<Long>> byTopic = Side.byTopic(ends);
+        Set<String> open = unstable(byTopic.keySet()).keySet();
+        uses.keySet().retainAll(byTopic.keySet());
+        byTopic.forEach((topic, offsets) -> uses.computeIfAbsent(topic, any -> new TopicUse(IDLE_MS))
+                .onEnds(offsets, open.contains(topic), askedMs, nowMs));
     }
 
     void onGroups(GroupReader.Listing listing, long askedMs, long nowMs) {
-        if (groups == null) {
-            groupsFirstReadMs = nowMs;
-        } else {
-            listing.groups().forEach((name, group) -> group.offsets().forEach((partition, offset) -> {
-                Group before = groups.groups().get(name);
-                if (before == null || !offset.equals(before.offsets().get(partition))) {
-                    committed
-                            .computeIfAbsent(name, any -> new HashMap<>())
-                            .put(partition.topic(), new Change(nowMs, true));
-                }
-            }));
-        }
         groups = listing;
-        groupsAskedMs = askedMs;
+        Map<String, Set<String>> members = new HashMap<>();
+        Map<String, Map<String, List<Long>>> offsets = new HashMap<>();
+        listing.groups().forEach((name, group) -> {
+            group.active().forEach(topic -> members.computeIfAbsent(topic, any -> new HashSet<>())
+                    .add(name));
+            Side.byTopic(group.offsets())
+                    .forEach((topic, committed) -> offsets.computeIfAbsent(topic, any -> new HashMap<>())
+                            .put(name, committed));
+        });
+        uses.forEach((topic, use) -> use.onGroups(
+                members.getOrDefault(topic, Set.of()), offsets.getOrDefault(topic, Map.of()), askedMs, nowMs));
+    }
+
+    /** Empty if the last reading lacks the topic. */
+    Optional<TopicUse> use(String topic) {
+        return Optional.ofNullable(uses.get(topic));
     }
 
     /** The high watermarks. */
@@ -106,40 +96,21 @@ final class SourceWatch {
         return groups;
     }
 
-    /** @param members whether a member counts although it commits nothing */
-    Users users(Collection<String> topics, boolean members) {
-        Set<String> active = new TreeSet<>();
-        ends(topics).forEach((partition, end) -> {
-            Change change = written.get(partition.topic());
-            if (stableEnds.getOrDefault(partition, end) < end
-                    || (change.seen() && endsAskedMs - change.atMs() < IDLE_MS)) {
-                active.add(partition.topic());
-            }
-        });
+    /** @param patient false if the operator vouches that silent members and slow applications have stopped */
+    Users users(Collection<String> topics, boolean patient) {
+        SortedMap<String, Producers> written = new TreeMap<>();
         Set<String> names = new TreeSet<>();
-        if (groups != null && members) {
-            groups.within(topics).forEach((name, group) -> {
-                if (!group.active().isEmpty()) {
-                    names.add(name);
-                }
-            });
-        }
-        Set<String> wanted = Set.copyOf(topics);
-        committed.forEach((name, changes) -> changes.forEach((topic, change) -> {
-            if (wanted.contains(topic) && groupsAskedMs - change.atMs() < IDLE_MS) {
-                names.add(name);
-            }
+        topics.forEach(topic -> use(topic).ifPresent(use -> {
+            written.put(topic, use.producers(patient));
+            names.addAll(use.groups(patient));
         }));
-        return new Users(List.copyOf(active), List.copyOf(names));
+        written.values().removeIf(producers -> !producers.areSeen());
+        return new Users(written, List.copyOf(names));
     }
 
-    /** Whether the latest readings prove that nobody has used the topics for {@link #IDLE_MS}. */
-    boolean isIdle(Collection<String> topics, boolean members) {
-        return groups != null
-                && groupsAskedMs - groupsFirstReadMs >= IDLE_MS
-                && users(topics, members).equals(Users.NONE)
-                && topics.stream()
-                        .allMatch(topic -> written.containsKey(topic)
-                                && endsAskedMs - written.get(topic).atMs() >= IDLE_MS);
+    /** Whether the latest readings prove that nobody uses the topics. */
+    boolean isIdle(Collection<String> topics, boolean patient) {
+        return topics.stream()
+                .allMatch(topic -> use(topic).filter(use -> use.isIdle(patient)).isPresent());
     }
 }

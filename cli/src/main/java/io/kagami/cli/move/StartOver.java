@@ -4,13 +4,11 @@ import io.kagami.cli.move.Finding.Code;
 import io.kagami.cli.move.MoveState.Stage;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.TopicNotes;
-import io.kagami.cli.wire.Offsets;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.client.admin.TopicCalls;
-import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,15 +17,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Deletes the target's copy of a topic, so that the topic joins the move again. It deletes only topics that this move has written. */
+/** Deletes the target's copy of a topic, so that the topic joins the move again. It deletes no record that only the target has. */
 record StartOver(MoveContext move) {
     private static final int DELETE_MS = 30_000;
 
-    /** Stores the operator's decision. */
-    void ask(List<String> names, boolean confirmed) {
+    /** Stores the operator's decision, or returns why not. */
+    List<Finding> ask(List<String> names, boolean confirmed) {
         Set<String> onSource = move.source().existing(names).topics().keySet();
         List<String> gone =
                 names.stream().filter(name -> !onSource.contains(name)).toList();
@@ -35,7 +32,10 @@ record StartOver(MoveContext move) {
             throw new Refused("The source no longer has " + TopicNotes.names(gone)
                     + ", so the target may have the only copy. Nothing was changed.");
         }
-        requireUnused(names);
+        List<Finding> refusals = new TargetCopies(move).lastCopies(names);
+        if (!refusals.isEmpty()) {
+            return refusals;
+        }
         if (!confirmed) {
             move.screen()
                     .confirm(
@@ -45,26 +45,7 @@ record StartOver(MoveContext move) {
                                     + move.target().cluster().servers() + ", and copy again?");
         }
         move.setStage(names, Stage.STARTING_OVER);
-    }
-
-    /** After a finish, applications may have written records that only the target has. */
-    private void requireUnused(List<String> names) {
-        Map<String, Relay.Topic> topics = move.relay().topics();
-        Map<String, Receipt> receipts = move.relay().receipts();
-        List<String> finished = names.stream()
-                .filter(name -> receipts.containsKey(name)
-                        && topics.getOrDefault(name, Relay.Topic.ABSENT).isHandedOver())
-                .toList();
-        Map<TopicPartition, Long> ends =
-                new Offsets(move.target().wire()).ends(move.target().existing(finished));
-        List<String> used = finished.stream()
-                .filter(name -> Finish.excess(receipts.get(name), ends) > 0)
-                .toList();
-        if (!used.isEmpty()) {
-            throw new Refused(
-                    "Applications have written to " + TopicNotes.names(used)
-                            + " on the target since the move finished. Nothing was changed. If those records may be lost, delete the topics on the target first.");
-        }
+        return List.of();
     }
 
     /** Does what is left of the stored decisions. Returns the failures. */
@@ -76,8 +57,12 @@ record StartOver(MoveContext move) {
         move.screen().status("Deleting the target's copy of " + TopicNotes.names(names));
         Relay relay = move.relay();
         Map<String, Relay.Topic> topics = relay.topics();
-        List<String> pushed = where(names, topics, Relay.Topic::isPushed);
-        List<Finding> failures = new ArrayList<>(Finding.failures(relay.endPush(pushed, true), pushed));
+        // The prompt may have waited, and a crash may lie between the decision and its execution.
+        TargetCopies copies = new TargetCopies(move);
+        List<Finding> failures = new ArrayList<>(copies.lastCopies(names));
+        List<String> pushed = where(without(names, failures), topics, Relay.Topic::isPushed);
+        failures.addAll(Finding.failures(relay.endPush(pushed, true), pushed));
+        copies.onEnded(without(pushed, failures));
         without(names, failures).forEach(name -> delete(name).ifPresent(failures::add));
         List<String> paused = where(without(names, failures), topics, Relay.Topic::paused);
         failures.addAll(Finding.failures(relay.resume(paused), paused));

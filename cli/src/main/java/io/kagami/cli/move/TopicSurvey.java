@@ -14,24 +14,15 @@ import io.kagami.protocol.records.CommitFilter;
 import io.kagami.protocol.records.RecordBatches;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.message.FetchRequestData;
-import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
-import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
-import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -44,9 +35,7 @@ final class TopicSurvey {
 
     private static final int PER_PARTITION_MIN = 2;
     private static final int PER_PARTITION_MAX = 16;
-    private static final int PARTITIONS_AT_ONCE = 64;
     private static final int TOPICS_AT_ONCE = 500;
-    private static final int FETCH_BY_NAME_MAX = 12;
 
     private final Side source;
     private final Wire wire;
@@ -133,65 +122,19 @@ final class TopicSurvey {
         long filled =
                 samples.values().stream().filter(sample -> !sample.isComplete()).count();
         int rounds = (int) Math.max(PER_PARTITION_MIN, Math.min(PER_PARTITION_MAX, SAMPLES / Math.max(1, filled)));
+        SampleReader reader = new SampleReader(wire, metadata);
         for (int left = rounds; left > 0; left--) {
-            Map<Integer, List<TopicPartition>> byLeader = new TreeMap<>();
-            for (ClusterMetadata.Topic topic : metadata.topics().values()) {
-                for (ClusterMetadata.PartitionInfo info : topic.partitions()) {
-                    TopicPartition partition = new TopicPartition(topic.name(), info.partition());
-                    LogSample sample = samples.get(partition);
-                    if (sample != null && (left == rounds || !sample.isComplete())) {
-                        byLeader.computeIfAbsent(info.leader(), leader -> new ArrayList<>())
-                                .add(partition);
-                    }
-                }
-            }
             int samplesLeft = left;
-            byLeader.forEach((leader, partitions) -> Batches.split(partitions, PARTITIONS_AT_ONCE)
-                    .forEach(slice -> fetch(metadata, leader, slice, samples, samplesLeft)));
-        }
-    }
-
-    /** A broker exceeds the limit only for the first partition that has records, so those with larger batches are fetched again. */
-    private void fetch(
-            ClusterMetadata metadata,
-            int leader,
-            List<TopicPartition> partitions,
-            Map<TopicPartition, LogSample> samples,
-            int samplesLeft) {
-        Set<TopicPartition> open = new LinkedHashSet<>(partitions);
-        for (int before = Integer.MAX_VALUE; !open.isEmpty() && open.size() < before; ) {
-            before = open.size();
-            Map<String, FetchTopic> topics = new LinkedHashMap<>();
-            Map<Uuid, String> names = new HashMap<>();
-            for (TopicPartition partition : open) {
-                Uuid id = metadata.topics().get(partition.topic()).topicId();
-                names.put(id, partition.topic());
-                topics.computeIfAbsent(
-                                partition.topic(),
-                                name -> new FetchTopic().setTopic(name).setTopicId(id))
-                        .partitions()
-                        .add(new FetchPartition()
-                                .setPartition(partition.partition())
-                                .setFetchOffset(samples.get(partition).next())
-                                .setPartitionMaxBytes(SAMPLE_BYTES));
-            }
-            FetchRequestData request = new FetchRequestData()
-                    .setIsolationLevel(IsolationLevel.READ_COMMITTED.id())
-                    .setMaxBytes(PARTITIONS_AT_ONCE * SAMPLE_BYTES)
-                    .setTopics(List.copyOf(topics.values()));
-            int versionMax = names.containsKey(Uuid.ZERO_UUID) ? FETCH_BY_NAME_MAX : Short.MAX_VALUE;
-            wire.read(wire.connection(leader).send(request, versionMax), reply -> {
-                for (var topic : ((FetchResponseData) reply.body()).responses()) {
-                    String name = topic.topic().isEmpty() ? names.get(topic.topicId()) : topic.topic();
-                    for (PartitionData data : topic.partitions()) {
-                        TopicPartition partition = new TopicPartition(name, data.partitionIndex());
-                        if (take(name, data, samples.get(partition), samplesLeft)) {
-                            open.remove(partition);
-                        }
-                    }
+            Map<TopicPartition, Long> offsets = new HashMap<>();
+            samples.forEach((partition, sample) -> {
+                if (samplesLeft == rounds || !sample.isComplete()) {
+                    offsets.put(partition, sample.next());
                 }
-                return open;
             });
+            reader.read(
+                    offsets,
+                    SAMPLE_BYTES,
+                    (partition, data) -> take(partition.topic(), data, samples.get(partition), samplesLeft));
         }
     }
 

@@ -36,6 +36,28 @@ final class Wording {
             StatusCode.HANDOVER_CONFIGS,
             StatusCode.HANDOVER_OLDER_RECORDS);
 
+    /** The target has, or may have, records that the move has not written. */
+    private static final Set<StatusCode> OF_TARGET = EnumSet.of(
+            StatusCode.PUSH_FOREIGN_WRITE,
+            StatusCode.PUSH_DIFFERS,
+            StatusCode.PUSH_UNVERIFIABLE,
+            StatusCode.PUSH_TARGET_REPLACED,
+            StatusCode.PUSH_TAIL,
+            StatusCode.PUSH_OTHER_TOPIC);
+
+    /** The source has lost or replaced records that were copied. */
+    private static final Set<StatusCode> OF_SOURCE = EnumSet.of(
+            StatusCode.TOPIC_RECREATED,
+            StatusCode.SOURCE_OFFSET_DECREASED,
+            StatusCode.PARTITIONS_REMOVED,
+            StatusCode.LOGS_DIVERGE,
+            StatusCode.EMPTY_LOG_DIVERGES,
+            StatusCode.DIVERGENCE_NOT_LOCATED,
+            StatusCode.TAIL_DIFFERS,
+            StatusCode.LOCAL_RECORDS,
+            StatusCode.NO_ALIGNMENT_POSITION,
+            StatusCode.EPOCH_DECREASED);
+
     /** A sentence that names a command of the node. */
     private static final Pattern COMMAND =
             Pattern.compile("(?i)(^|[.;] )([^.;]|[.;](?! ))*(`|\\bmirrors \\w+ command| --[a-z])([^.;]|[.;](?! ))*");
@@ -56,6 +78,14 @@ final class Wording {
 
     static boolean isPlan(Notice notice) {
         return COVERED.stream().anyMatch(notice::is) || notice.is(StatusCode.PUSH_ACTIVE_CONSUMERS);
+    }
+
+    static boolean isOfTarget(Notice failure) {
+        return OF_TARGET.stream().anyMatch(failure::is);
+    }
+
+    static boolean isOfSource(Notice failure) {
+        return OF_SOURCE.stream().anyMatch(failure::is);
     }
 
     static boolean isWarning(Notice notice) {
@@ -97,30 +127,17 @@ final class Wording {
     }
 
     private static Fix fix(StatusCode code) {
+        if (OF_TARGET.contains(code) || OF_SOURCE.contains(code)) {
+            return Fix.SAVE_AND_START_OVER;
+        }
         return switch (code) {
-            case PUSH_FOREIGN_WRITE,
-                    PUSH_DIFFERS,
-                    PUSH_UNVERIFIABLE,
-                    PUSH_TARGET_REPLACED,
-                    PUSH_TARGET_TRUNCATED,
-                    PUSH_TAIL,
+            case PUSH_TARGET_TRUNCATED,
                     PUSH_TOMBSTONES_GONE,
                     PUSH_HISTORY_MISSING,
                     PUSH_FILLERS_UNSWEPT,
                     PUSH_SWEEP_STALLED,
-                    PUSH_OTHER_TOPIC,
                     COMPACTION_GAP,
-                    PUSH_COMPACTION_GAP,
-                    TOPIC_RECREATED,
-                    SOURCE_OFFSET_DECREASED,
-                    PARTITIONS_REMOVED,
-                    LOGS_DIVERGE,
-                    EMPTY_LOG_DIVERGES,
-                    DIVERGENCE_NOT_LOCATED,
-                    TAIL_DIFFERS,
-                    LOCAL_RECORDS,
-                    NO_ALIGNMENT_POSITION,
-                    EPOCH_DECREASED -> Fix.START_OVER;
+                    PUSH_COMPACTION_GAP -> Fix.START_OVER;
             case TOPIC_DELETED -> Fix.ABANDON;
             case HANDOVER_TRIAL_COMMITS -> Fix.FORCE;
             default -> Fix.NONE;

@@ -37,7 +37,7 @@ public final class Offsets {
     }
 
     /** Partitions without a leader, or whose leader refuses, are absent. */
-    private Map<TopicPartition, Long> list(ClusterMetadata metadata, OffsetQuery query) {
+    public Map<TopicPartition, Long> list(ClusterMetadata metadata, OffsetQuery query) {
         Map<TopicPartition, Long> offsets = new HashMap<>();
         wire.callLeaders(leaders(metadata), partitions -> OffsetCalls.list(partitions, query, partition -> -1))
                 .forEach((partition, result) -> {
@@ -76,7 +76,7 @@ public final class Offsets {
         return bytes;
     }
 
-    private static Map<TopicPartition, Integer> leaders(ClusterMetadata metadata) {
+    public static Map<TopicPartition, Integer> leaders(ClusterMetadata metadata) {
         Map<TopicPartition, Integer> leaders = new LinkedHashMap<>();
         metadata.topics().values().forEach(topic -> topic.partitions()
                 .forEach(info -> leaders.put(new TopicPartition(topic.name(), info.partition()), info.leader())));

@@ -123,7 +123,7 @@ public final class Wire implements AutoCloseable {
     }
 
     /** Sends each partition to its leader, one request at a time. Throws if a leader does not respond. */
-    <V> Map<TopicPartition, Result<V>> callLeaders(
+    public <V> Map<TopicPartition, Result<V>> callLeaders(
             Map<TopicPartition, Integer> leaders,
             Function<List<TopicPartition>, Call<Map<TopicPartition, Result<V>>>> call) {
         Map<TopicPartition, Result<V>> all = new HashMap<>();

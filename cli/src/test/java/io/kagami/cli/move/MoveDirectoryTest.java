@@ -6,12 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclResource;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.Node;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,7 +32,13 @@ class MoveDirectoryTest {
         state.topics()
                 .put(
                         "orders",
-                        new MoveState.Topic(MoveState.Stage.COPYING, 12.5, true, 3, Map.of("RETENTION_GAP", "why")));
+                        new MoveState.Topic(
+                                MoveState.Stage.COPYING,
+                                12.5,
+                                true,
+                                3,
+                                Map.of("RETENTION_GAP", "why"),
+                                new MoveState.Written(new Uuid(1, 1), new Uuid(2, 2), List.of(7L, 0L))));
         state.pendingAcls().add(Acl.allowAll(AclResource.TOPIC));
         return state;
     }
@@ -85,7 +94,34 @@ class MoveDirectoryTest {
 
         assertThat(Move.checkClusters(renamed, NEW, state())).isEmpty();
         assertThat(Move.checkClusters(NEW, OLD, state()).map(Finding::code)).contains("OTHER_CLUSTER");
-        assertThat(Move.checkClusters(OLD, renamed, new MoveState()).map(Finding::code))
-                .contains("SAME_CLUSTER");
+    }
+
+    @Test
+    void clustersWithOneIdAreToldApartByTheirAddressesAndTopics() {
+        MoveState.Cluster twin = new MoveState.Cluster(OLD.id(), "twin:9092", null);
+        MoveState state = new MoveState();
+        state.define(OLD, twin, Selection.NONE, false);
+        assertThat(Move.checkClusters(OLD, twin, state)).isEmpty();
+        assertThat(Move.checkClusters(twin, OLD, state).map(Finding::code)).contains("OTHER_CLUSTER");
+
+        assertThat(Side.isSameCluster(cluster("id", "a", 1), cluster("id", "b", 2)))
+                .isFalse();
+        assertThat(Side.isSameCluster(cluster("id", "a", 1), cluster("id", "b", 1)))
+                .isTrue();
+        assertThat(Side.isSameCluster(cluster("id", "a", 0), cluster("id", "a", 0)))
+                .isTrue();
+        assertThat(Side.isSameCluster(cluster("id", "a", 0), cluster("id", "b", 0)))
+                .isFalse();
+        assertThat(Side.isSameCluster(cluster("id", "a", 1), cluster("other", "a", 1)))
+                .isFalse();
+    }
+
+    private static ClusterMetadata cluster(String id, String host, long topicId) {
+        return new ClusterMetadata(
+                id,
+                1,
+                Map.of(1, new Node(1, host, 9092)),
+                Map.of("t", new ClusterMetadata.Topic("t", new Uuid(0, topicId), false, (short) 0, List.of())),
+                true);
     }
 }

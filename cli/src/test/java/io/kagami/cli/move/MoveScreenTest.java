@@ -111,6 +111,7 @@ class MoveScreenTest {
                         new Users(
                                 new TreeMap<>(Map.of("orders", List.of(), "payments", List.of("checkout-1"))),
                                 List.of("billing"),
+                                new TreeMap<>(),
                                 new TreeMap<>()));
             case "receipt" ->
                 screen.end(outcome(

@@ -2,7 +2,6 @@ package io.kagami.cli.move;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
@@ -13,17 +12,12 @@ import org.junit.jupiter.api.Test;
 class ProgressTest {
     private final Progress progress = new Progress(0);
 
-    private static MirrorPartitionDescription row(String state, long start, long offset, Notice... notes) {
-        return new MirrorPartitionDescription(
-                0, state, start, offset, 0, 0, 0, 0, 0, 0, 0, 0, null, null, null, List.of(notes));
-    }
-
     private Progress.Reading update(long nowMs, long start, long confirmed, long end, Notice... notes) {
         Relay.Topic topic = new Relay.Topic(
                 false,
-                List.of(row("MIRRORING", start, end)),
+                List.of(Samples.row("MIRRORING", start, end, null)),
                 "PUSHING",
-                List.of(row("PUSHING", 0, confirmed, notes)),
+                List.of(Samples.row("PUSHING", 0, confirmed, null, notes)),
                 List.of());
         return progress.update(Map.of("t", topic), Map.of(new TopicPartition("t", 0), end), name -> 10, nowMs);
     }

@@ -1,10 +1,12 @@
 package io.kagami.cli.move;
 
+import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.CommitFilter;
 import io.kagami.protocol.records.RecordBatches;
+import io.kagami.protocol.status.Notice;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.List;
@@ -25,6 +27,27 @@ final class Samples {
         ByteBuffer bytes = builder.build();
         bytes.putLong(0, base).putInt(23, records * step - 1);
         return RecordBatches.of(bytes).get(0);
+    }
+
+    /** @param error null unless it has failed for good */
+    static MirrorPartitionDescription row(String state, long start, long offset, Notice error, Notice... notes) {
+        return new MirrorPartitionDescription(
+                0,
+                state,
+                start,
+                offset,
+                0,
+                0,
+                0,
+                0,
+                0,
+                0,
+                0,
+                error == null ? 0 : -1,
+                null,
+                null,
+                error,
+                List.of(notes));
     }
 
     static LogSample log(long start, long end, int step, long ageMs) {

@@ -4,12 +4,15 @@ import static io.kagami.cli.move.SourceWatch.IDLE_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.move.SourceWatch.Users;
+import io.kagami.protocol.use.TopicUse;
+import io.kagami.protocol.use.WriteHistory;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
@@ -28,6 +31,10 @@ class SourceWatchTest {
         stable.putAll(open);
         watch.onEnds(ends, stable, nowMs, nowMs);
         watch.onGroups(new GroupReader.Listing(new TreeMap<>(groups), Set.of()), nowMs, nowMs);
+        Stream.of("a", "b")
+                .flatMap(topic -> watch.use(topic).stream())
+                .filter(TopicUse::needsHistory)
+                .forEach(use -> use.onHistory(new WriteHistory(0), nowMs));
     }
 
     @Test
@@ -42,10 +49,17 @@ class SourceWatchTest {
     }
 
     @Test
+    void aWriteBetweenTheTwoRequestsIsNoOpenTransaction() {
+        watch.onEnds(Map.of(A, 5L), Map.of(A, 6L), 0, 0);
+        assertThat(watch.unstable(ONLY_A)).isEmpty();
+        assertThat(watch.stableEnds(ONLY_A)).isEqualTo(Map.of(A, 5L));
+    }
+
+    @Test
     void oneReadingProvesNothingAndAccusesNobody() {
         read(0);
         assertThat(watch.isIdle(ONLY_A, true)).isFalse();
-        assertThat(watch.users(ONLY_A, true)).isEqualTo(Users.NONE);
+        assertThat(watch.users(ONLY_A, true)).isEqualTo(new Users(new TreeMap<>(), List.of()));
         read(IDLE_MS);
         assertThat(watch.isIdle(ONLY_A, true)).isTrue();
     }
@@ -54,11 +68,12 @@ class SourceWatchTest {
     void aWriteOrACommitDelaysOnlyItsTopic() {
         read(0);
         ends.put(B, 6L);
-        groups.put("g", new GroupReader.Group(Map.of(B, 1L), Set.of()));
+        groups.put("g", new GroupReader.Group(Map.of(B, 1L), Set.of(), false));
         read(IDLE_MS);
 
         assertThat(watch.isIdle(ONLY_A, true)).isTrue();
-        assertThat(watch.users(List.of("a", "b"), false)).isEqualTo(new Users(List.of("b"), List.of("g")));
+        assertThat(watch.users(List.of("a", "b"), false).written()).containsOnlyKeys("b");
+        assertThat(watch.users(List.of("a", "b"), false).groups()).containsExactly("g");
         read(2 * IDLE_MS);
         assertThat(watch.isIdle(List.of("a", "b"), true)).isTrue();
     }
@@ -73,7 +88,7 @@ class SourceWatchTest {
 
     @Test
     void aSilentMemberCountsUnlessItIsIgnored() {
-        groups.put("g", new GroupReader.Group(Map.of(), Set.of("a")));
+        groups.put("g", new GroupReader.Group(Map.of(), Set.of("a"), false));
         read(0);
         read(IDLE_MS);
         assertThat(watch.users(ONLY_A, true).groups()).containsExactly("g");

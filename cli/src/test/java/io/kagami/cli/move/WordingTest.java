@@ -28,7 +28,9 @@ class WordingTest {
     }
 
     @Test
-    void aDivergedTopicIsToldToStartOver() {
-        assertThat(Wording.of("t", StatusCode.PUSH_FOREIGN_WRITE.of(7)).fix()).isEqualTo(Finding.Fix.START_OVER);
+    void noRemedyBeginsWithTheDeletionOfALastCopy() {
+        assertThat(Wording.of("t", StatusCode.PUSH_FOREIGN_WRITE.of(7)).fix())
+                .isEqualTo(Finding.Fix.SAVE_AND_START_OVER);
+        assertThat(Wording.of("t", StatusCode.COMPACTION_GAP.of()).fix()).isEqualTo(Finding.Fix.START_OVER);
     }
 }

@@ -27,6 +27,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -165,7 +166,7 @@ class MoveOperationsIT {
     }
 
     @Test
-    void aDivergedAndARecreatedTopicAreDeletedOnlyOnRequest() {
+    void noCommandDeletesWhatOnlyTheTargetHas() {
         fill(from, "over-foreign", "over-recreated", "over-well");
         MoveRun move = MoveRun.fresh("over");
         move.begin(from, to, "over-.*").caughtUp();
@@ -179,10 +180,15 @@ class MoveOperationsIT {
         assertThat(report.failed()).hasSize(2).contains("TOPIC_RECREATED");
         assertThat(report.values("errors", "topic")).containsExactly("over-foreign", "over-recreated");
         assertMoved(from, to, "over-well");
-        assertThat(move.run("--start-over", "--topics", "over-foreign").failed())
-                .containsExactly("ERROR");
-        assertThat(MoveRun.topics(to)).contains("over-foreign");
+        assertThat(move.run("--start-over", "--topics", "over-well").failed()).containsExactly("ERROR");
+        assertThat(move.run("--start-over", "--topics", "over-.*", "--yes")
+                        .is(1, "REFUSED")
+                        .values("errors", "topic"))
+                .containsExactly("over-foreign", "over-recreated");
+        assertThat(MoveRun.topics(to)).contains("over-foreign", "over-recreated", "over-well");
 
+        delete(to, "over-foreign");
+        delete(to, "over-recreated");
         move.run("--start-over", "--topics", "over-foreign,over-recreated", "--yes")
                 .caughtUp();
         move.run("--finish").finished();
@@ -190,7 +196,7 @@ class MoveOperationsIT {
     }
 
     @Test
-    void aDeletedTargetTopicAndAPauseBeyondTheTombstonesNeedANewCopy() {
+    void aDeletedTargetTopicNeedsANewCopyAndAPauseWithoutACompactionDoesNot() {
         fill(from, "anew-deleted");
         Fill.create(from, "anew-compacted", 1, Map.of("cleanup.policy", "compact", "delete.retention.ms", "15000"));
         writeKey("anew-compacted", Fill.bytes("value"));
@@ -201,10 +207,10 @@ class MoveOperationsIT {
         writeKey("anew-compacted", null);
         Eventually.within(PATIENCE).until(() -> Instant.now().isAfter(expiry));
 
-        assertThat(move.run("--finish").failed()).containsExactlyInAnyOrder("COMPACTION_GAP", "PUSH_TARGET_REPLACED");
+        assertThat(move.run("--finish").failed()).containsExactly("PUSH_TARGET_REPLACED");
 
-        move.run("--start-over", "--topics", "anew-compacted,anew-deleted", "--yes", "--finish")
-                .finished();
+        move.run("--start-over", "--topics", "anew-deleted", "--yes").caughtUp();
+        move.run("--finish").finished();
         assertMoved(from, to, "anew-compacted", "anew-deleted");
     }
 
@@ -215,7 +221,7 @@ class MoveOperationsIT {
     }
 
     @Test
-    void aLossAndAMemberOnTheTargetAndALateWriteAffectOnlyTheirTopics() throws Exception {
+    void aLossMustBeAcceptedAndALateWriteAffectsOnlyItsTopic() throws Exception {
         fill(from, "own-late", "own-lossy");
         MoveRun.commit(from, "own", "own-lossy", 5);
         MoveRun move = MoveRun.fresh("own");
@@ -227,13 +233,9 @@ class MoveOperationsIT {
                     .all());
         }
         Fill.one(from, "own-late", "own-lossy");
+        Fill.one(to, "own-late");
         assertThat(move.run().caughtUp().values("warnings", "code")).contains("RETENTION_GAP");
-        try (GroupMember member = new GroupMember(
-                to, "own", "classic", (consumer, listener) -> consumer.subscribe(List.of("own-lossy"), listener))) {
-            Eventually.within(PATIENCE).until(() -> !member.assigned().isEmpty());
-            assertThat(move.run("--finish", "--timeout", "8s").failed()).contains("HANDOVER_TARGET_GROUPS");
-        }
-
+        assertThat(move.run("--finish").failed()).containsExactly("RETENTION_GAP");
         MoveRun.Report report = move.run("--finish", "--force");
 
         assertThat(report.failed()).containsExactly("SOURCE_CHANGED");
@@ -290,6 +292,7 @@ class MoveOperationsIT {
         try (GroupMember member = new GroupMember(
                 to, "differ", "classic", (consumer, listener) -> consumer.subscribe(List.of("differ"), listener))) {
             Eventually.within(PATIENCE).until(() -> !member.assigned().isEmpty());
+            assertThat(move.run("--finish", "--timeout", "8s").failed()).contains("HANDOVER_TARGET_GROUPS");
             assertThat(move.run("--finish", "--force").failed()).containsExactly("OFFSETS_DIFFER");
         }
         move.run("--finish", "--force").finished();
@@ -298,7 +301,7 @@ class MoveOperationsIT {
     }
 
     @Test
-    void aTrialCommitNeedsForceAndALateWriteIsReported() {
+    void aTrialCommitNeedsForceAndALateWriteIsCopiedWhileTheTargetIsUnused() {
         fill(from, "late");
         MoveRun.commit(from, "late", "late", 2);
         MoveRun move = MoveRun.fresh("late");
@@ -310,15 +313,76 @@ class MoveOperationsIT {
         assertThat(MoveRun.committed(to, "late")).isEqualTo(MoveRun.committed(from, "late"));
 
         Fill.one(from, "late");
-        assertThat(move.run("--finish", "--force").failed()).containsExactly("SOURCE_CHANGED");
-        move.run("--finish", "--force").finished();
-        assertThat(move.run("--finish").finished().values("warnings", "code")).containsExactly("SOURCE_CHANGED");
-        move.run("--start-over", "--topics", "late", "--yes", "--finish").finished();
+        MoveRun.commit(from, "late", "late", 3);
+        assertThat(move.run().failed()).containsExactly("SOURCE_CHANGED");
+        assertThat(move.run("--finish").finished().values("warnings", "code")).doesNotContain("SOURCE_CHANGED");
         assertMoved(from, to, "late");
         assertThat(MoveRun.committed(to, "late")).isEqualTo(MoveRun.committed(from, "late"));
+        assertThat(MoveRun.config(to, "late", "retention.ms")).isEqualTo(WEEK);
 
+        MoveRun.commit(to, "late", "late", 5);
+        Fill.one(from, "late");
+        assertThat(move.run("--finish", "--force").failed()).containsExactly("SOURCE_CHANGED");
+        assertThat(move.run("--finish", "--force").finished().values("warnings", "code"))
+                .containsExactly("SOURCE_CHANGED");
+
+        move.run("--start-over", "--topics", "late", "--yes", "--finish", "--force")
+                .finished();
+        assertMoved(from, to, "late");
         Fill.one(to, "late");
-        assertThat(move.run("--start-over", "--topics", "late", "--yes").failed())
-                .containsExactly("ERROR");
+        assertThat(move.run("--start-over", "--topics", "late", "--yes").refused())
+                .containsExactly("TARGET_TOPIC_USED");
+    }
+
+    @Test
+    void theDirectoryOfARehearsalDeletesNoOtherTopicOfThatName() {
+        fill(from, "rehearsed");
+        MoveRun rehearsal = MoveRun.fresh("rehearsal");
+        rehearsal.begin(from, to, "rehearsed").caughtUp();
+        delete(to, "rehearsed");
+        fill(to, "rehearsed");
+        Map<String, Long> ends = Eventually.ends(to, List.of("rehearsed"));
+
+        assertThat(rehearsal
+                        .run("--start-over", "--topics", "rehearsed", "--yes")
+                        .refused())
+                .containsExactly("TARGET_TOPIC_USED");
+        assertThat(Eventually.ends(to, List.of("rehearsed"))).isEqualTo(ends);
+    }
+
+    @Test
+    void aFinishWaitsForASlowProducerUnlessItIsForced() {
+        Fill.create(from, "slow", 1, Map.of());
+        try (KafkaProducer<byte[], byte[]> producer = Fill.producer(from, Map.of())) {
+            long nowMs = System.currentTimeMillis();
+            IntStream.of(200, 100, 0)
+                    .forEach(secondsAgo -> Fill.get(producer.send(
+                            new ProducerRecord<>("slow", 0, nowMs - 1_000L * secondsAgo, null, Fill.bytes("beat")))));
+        }
+        MoveRun move = MoveRun.fresh("slow");
+        MoveRun.Report waiting = move.begin(from, to, "slow", "--finish", "--timeout", "6s");
+        assertThat(waiting.failed()).containsExactly("SOURCE_IN_USE");
+        assertThat(((Map<?, ?>) waiting.json().get("activeProducers")).get("slow"))
+                .asInstanceOf(InstanceOfAssertFactories.LIST)
+                .hasSize(1);
+        move.run("--finish", "--force").finished();
+    }
+
+    @Test
+    void theTopicsOfAnApplicationMoveTogetherWhateverTheirNames() {
+        String[] topics = {"__shop-carts", "shop-stock", "shop-totals-changelog"};
+        fill(from, topics);
+        MoveRun.commit(from, "shop", "__shop-carts", 1);
+        MoveRun.commit(from, "shop", "shop-stock", 1);
+        MoveRun move = MoveRun.fresh("shop");
+        assertThat(move.begin(from, to, "__shop-carts", "--dry-run").refused()).containsExactly("APPLICATION_SPLIT");
+        move.begin(from, to, "__shop-carts", "--exclude", "shop-.*", "--dry-run")
+                .is(0, "PLANNED");
+
+        move.begin(from, to, "_*shop-.*").caughtUp();
+        assertThat(move.run("--finish", "--topics", "__shop-carts,shop-stock").failed())
+                .containsOnly("APPLICATION_SPLIT");
+        move.run("--finish").finished();
+        assertMoved(from, to, topics);
     }
 }

@@ -118,6 +118,13 @@ class SecuredMoveIT {
                         .isEqualTo(applications.topics().stream().sorted().toList());
             }
 
+            Path key = dir.resolve("move/buffer/mirror-secrets.key");
+            assertThat(key).doesNotExist();
+            try (RunningMove again = move(List.of("--finish", "--json"))) {
+                again.awaitExit(0, "FINISHED");
+            }
+            assertThat(key).doesNotExist();
+
             List<VisibleRecord> records = VisibleRecord.read(source.plaintext(), applications.topics());
             VisibleRecord.assertSame(VisibleRecord.read(target.plaintext(), applications.topics()), records);
             assertThat(offsets(target, applications.topics())).isEqualTo(left);

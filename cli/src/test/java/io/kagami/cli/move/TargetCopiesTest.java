@@ -1,0 +1,79 @@
+package io.kagami.cli.move;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.cli.move.MoveState.Written;
+import io.kagami.cli.move.TargetCopies.Logs;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.PushState;
+import io.kagami.protocol.status.StatusCode;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.Test;
+
+class TargetCopiesTest {
+    private static final Uuid COPY = new Uuid(1, 1);
+    private static final Uuid OTHER = new Uuid(2, 2);
+    private static final Written RUNNING = new Written(OTHER, COPY, List.of());
+
+    private static Relay.Topic pushed(PushState state, long confirmed, Notice error) {
+        return new Relay.Topic(
+                false, List.of(), state.name(), List.of(Samples.row(state.name(), 0, confirmed, error)), List.of());
+    }
+
+    private static Optional<Boolean> isOwn(Uuid id, long end, Written written, Relay.Topic topic) {
+        return TargetCopies.isOwn(id, List.of(end), written, topic, null);
+    }
+
+    @Test
+    void aRunningCopyIsOwnOnceTheNodeHasConfirmedAllOfIt() {
+        assertThat(isOwn(COPY, 10, RUNNING, pushed(PushState.PUSHING, 10, null)))
+                .contains(true);
+        assertThat(isOwn(COPY, 11, RUNNING, pushed(PushState.PUSHING, 10, null)))
+                .isEmpty();
+        assertThat(isOwn(COPY, 10, Written.UNKNOWN, pushed(PushState.CHECKING, 10, null)))
+                .isEmpty();
+    }
+
+    @Test
+    void anotherTopicOfThatNameIsOwnOnlyWhileItIsEmpty() {
+        assertThat(isOwn(OTHER, 5, RUNNING, pushed(PushState.PUSHING, 10, null)))
+                .contains(false);
+        assertThat(isOwn(OTHER, 0, RUNNING, pushed(PushState.PUSHING, 10, null)))
+                .contains(true);
+        assertThat(isOwn(
+                        OTHER,
+                        5,
+                        Written.UNKNOWN,
+                        pushed(PushState.FAILED, 10, new Notice(StatusCode.PUSH_TARGET_REPLACED.name(), Map.of()))))
+                .contains(false);
+    }
+
+    @Test
+    void aFailedCopyIsOwnUpToWhatWasConfirmed() {
+        Relay.Topic stalled = pushed(PushState.FAILED, 10, StatusCode.PUSH_SWEEP_STALLED.of("no cleaner"));
+        assertThat(isOwn(COPY, 10, RUNNING, stalled)).contains(true);
+        assertThat(isOwn(COPY, 11, RUNNING, stalled)).contains(false);
+    }
+
+    @Test
+    void anEndedCopyMustBeAsItWasLeft() {
+        Written ended = new Written(OTHER, COPY, List.of(10L));
+        assertThat(isOwn(COPY, 10, ended, Relay.Topic.ABSENT)).contains(true);
+        assertThat(isOwn(COPY, 11, ended, Relay.Topic.ABSENT)).contains(false);
+        assertThat(isOwn(OTHER, 10, ended, Relay.Topic.ABSENT)).contains(false);
+        assertThat(isOwn(COPY, 10, RUNNING, Relay.Topic.ABSENT)).contains(false);
+    }
+
+    @Test
+    void theTargetExceedsASourceThatHasLostEitherEnd() {
+        Logs target = new Logs(List.of(2L), List.of(10L));
+        assertThat(target.exceeds(new Logs(List.of(2L), List.of(10L)), false)).isFalse();
+        assertThat(target.exceeds(new Logs(List.of(0L), List.of(9L)), true)).isTrue();
+        assertThat(target.exceeds(new Logs(List.of(3L), List.of(12L)), false)).isTrue();
+        assertThat(target.exceeds(new Logs(List.of(3L), List.of(12L)), true)).isFalse();
+        assertThat(target.exceeds(new Logs(List.of(), List.of()), true)).isTrue();
+    }
+}
