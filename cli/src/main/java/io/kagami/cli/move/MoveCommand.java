@@ -86,7 +86,8 @@ public final class MoveCommand implements Callable<Integer> {
     @Option(
             names = "--force",
             description =
-                    "Finish without waiting for slow producers or silent group members, and accept the missing records or other offsets that a command has reported. With --abandon, do not wait for the target.")
+                    "Finish without waiting for slow producers or silent group members, and accept the missing records or other offsets that a command has reported."
+                            + " With --abandon, do not wait for the target.")
     private boolean force;
 
     @Option(

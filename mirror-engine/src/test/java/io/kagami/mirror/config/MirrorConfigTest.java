@@ -34,7 +34,8 @@ class MirrorConfigTest {
         assertThat(config.requestTimeoutMs()).isEqualTo(30_000);
         assertThat(config.receiveBufferBytes()).isEqualTo(-1);
         assertThat(config.discovery()).isNull();
-        assertThat(config.exclude().excludedBy("__consumer_offsets")).isEqualTo("__.*");
+        assertThat(config.exclude().excludedBy("__consumer_offsets")).isNotNull();
+        assertThat(config.exclude().excludedBy("__connect-offsets")).isNull();
         assertThat(config.haltOnRetentionGap()).isFalse();
         assertThat(config.propertiesExclude().includes("min.insync.replicas")).isTrue();
         assertThat(config.propertiesExclude().includes("retention.ms")).isFalse();

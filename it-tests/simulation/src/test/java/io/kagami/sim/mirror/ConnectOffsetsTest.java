@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The default of {@code topics.exclude} leaves out the offsets of MSK Connect. */
+/** The offsets of MSK Connect have a name that looks internal. */
 class ConnectOffsetsTest {
     private static List<Severity> checked(MirrorWorld world, String topics) {
         return world.operator.check(topics).findings().stream()
@@ -21,11 +21,26 @@ class ConnectOffsetsTest {
     }
 
     @Test
+    void theyAreMirroredByDefaultAndTheTopicsOfTheClusterAreNot() {
+        simulate(1, 1, Map.of(), world -> {
+            List.of("t0", "__amazon_msk_connect_offsets_orders", "__amazon_msk_canary", "__remote_log_metadata")
+                    .forEach(topic -> world.source.create(topic, 1));
+            world.configs.put("topics.include", ".*");
+            world.startMirror();
+            world.run(5_000);
+            assertThat(world.operator.describe().topics())
+                    .extracting(topic -> topic.topic())
+                    .containsExactlyInAnyOrder("t0", "__amazon_msk_connect_offsets_orders");
+            assertThat(checked(world, "all")).isEmpty();
+        });
+    }
+
+    @Test
     void theCheckFailsUntilTheOperatorHasChosen() {
         simulate(1, 1, Map.of(), world -> {
             world.source.create("t0", 1);
             world.source.create("__amazon_msk_connect_offsets_orders", 1);
-            world.configs.put("topics.include", ".*");
+            world.configs.putAll(Map.of("topics.include", ".*", "topics.exclude", "__.*"));
             world.startMirror();
             world.run(5_000);
             assertThat(checked(world, "all")).containsExactly(Severity.ERROR);

@@ -317,7 +317,7 @@ class StopTest {
             var drain = world.operator.async(() -> world.operator.drain("all", 10_000));
             keepProducing(world, 1, 20);
             assertThat(Stops.result(drain.join(), "t0").errorCode()).isNotZero();
-            assertThat(Stops.result(drain.join(), "t0").errorMessage()).contains("partition 1: ");
+            assertThat(Stops.result(drain.join(), "t0").causes()).anyMatch(cause -> cause.is(StatusCode.NOT_DRAINED));
             assertThat(Stops.result(drain.join(), "t1").errorCode()).isZero();
             assertThat(world.topic("t0").desired()).isEqualTo(Desired.MIRRORING);
             world.awaitEqual("t1");
