@@ -14,18 +14,31 @@ import java.util.stream.Collectors;
  * What the copy of some topics will take, and which of them the source's retention threatens.
  *
  * @param noFillers by compacted topic, why its gaps cannot become cheap fillers
+ * @param roundTripMs to the target
  */
-record Forecast(List<SourceTopic> topics, Map<String, Notice> noFillers, long nowMs) {
+record Forecast(List<SourceTopic> topics, Map<String, Notice> noFillers, long nowMs, long roundTripMs) {
     /** The plan cannot measure the link without writing to the target. */
     static final long BYTES_PER_SECOND = 100_000_000;
 
+    /** The topics are created and configured, and their logs checked. */
+    private static final long PREPARATION_MS = 2_000;
+
+    private static final long PREPARATION_ROUND_TRIPS = 60;
+    /** Kafka's cleaner looks for work every 15 seconds, and a sweep changes the topic's configs three times. */
+    private static final long SWEEP_MS = 15_000;
+
+    private static final long SWEEP_ROUND_TRIPS = 100;
     /** Kafka applies its retention every five minutes by default. */
     private static final long RETENTION_DELAY_MS = 150_000;
 
     private static final long URGENT_MARGIN_MS = 3_600_000;
 
     PushCost cost(SourceTopic topic) {
-        return cost(topic, topic.hasPolicy("compact") && !noFillers.containsKey(topic.name()));
+        return cost(topic, getsFillers(topic));
+    }
+
+    private boolean getsFillers(SourceTopic topic) {
+        return topic.hasPolicy("compact") && !noFillers.containsKey(topic.name());
     }
 
     private static PushCost cost(SourceTopic topic, boolean fillers) {
@@ -36,12 +49,19 @@ record Forecast(List<SourceTopic> topics, Map<String, Notice> noFillers, long no
         return topics.stream().map(this::cost).reduce(PushCost.NONE, PushCost::plus);
     }
 
+    /** All partitions share the link and the target's CPU, and each waits for its own round trips. */
     long durationMs() {
-        return durationMs(cost());
-    }
-
-    private static long durationMs(PushCost cost) {
-        return cost.bytes() / (BYTES_PER_SECOND / 1000) + unusedOffsetsMs(cost);
+        PushCost cost = cost();
+        double slowestMs = topics.stream()
+                .flatMapToDouble(topic -> topic.partitions().stream()
+                        .mapToDouble(log -> log.cost(getsFillers(topic)).markerMs(roundTripMs)
+                                + log.roundTrips(nowMs) * roundTripMs))
+                .max()
+                .orElse(0);
+        return PREPARATION_MS
+                + PREPARATION_ROUND_TRIPS * roundTripMs
+                + Math.max(cost.bytes() / (BYTES_PER_SECOND / 1000) + unusedOffsetsMs(cost), Math.round(slowestMs))
+                + (cost.fillers() > 0 ? SWEEP_MS + SWEEP_ROUND_TRIPS * roundTripMs : 0);
     }
 
     /** The time in which the target fills the offsets that have no record. */
@@ -86,7 +106,7 @@ record Forecast(List<SourceTopic> topics, Map<String, Notice> noFillers, long no
     /** Retention wins if it reaches the first record before the copy begins, or the last one before the copy ends. */
     List<Finding> retentionWarnings() {
         List<SourceTopic> urgent = urgent();
-        long urgentMs = new Forecast(urgent, noFillers, nowMs).durationMs();
+        long urgentMs = new Forecast(urgent, noFillers, nowMs, roundTripMs).durationMs();
         List<Finding> warnings = new ArrayList<>();
         for (SourceTopic topic : urgent) {
             long beginMs = unusedOffsetsMs(PushCost.NONE.withLeading(cost(topic).leading()));
@@ -102,8 +122,7 @@ record Forecast(List<SourceTopic> topics, Map<String, Notice> noFillers, long no
         return warnings;
     }
 
-    /** @param roundTripMs to the target */
-    List<Finding> warnings(long roundTripMs) {
+    List<Finding> warnings() {
         List<Finding> warnings = new ArrayList<>(retentionWarnings());
         for (SourceTopic topic : topics) {
             PushCost cost = cost(topic);

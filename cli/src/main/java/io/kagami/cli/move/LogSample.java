@@ -5,10 +5,17 @@ import io.kagami.protocol.records.CommitFilter;
 import io.kagami.protocol.status.PushCost;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** What the batch headers at a few offsets tell about a partition of the source. */
 final class LogSample {
     private static final int RECORD_COUNT_POSITION = 57;
+    private static final double MERGED_BYTES = 1_000_000;
+    private static final double MERGED_RECORDS = 1_000;
+    private static final double REQUESTS_IN_FLIGHT = 5;
+    /** Kafka's default. It keeps no sequence for an older record, so the next batch goes alone. */
+    private static final long PRODUCER_EXPIRY_MS = 86_400_000;
 
     private final long start;
     private final long end;
@@ -20,6 +27,13 @@ final class LogSample {
     private double estimatedBytes;
     private double holes;
     private double runs;
+    /** By the time of each sample, the Produce requests that its offsets take if small batches are merged. */
+    private final Map<Long, Double> requests = new TreeMap<>();
+
+    private double batches;
+    /** A share group has yet to consume the offsets from here on, so their batches are not merged. */
+    private long sharedOffset = Long.MAX_VALUE;
+
     private long oldestMs = -1;
 
     /** In the latest sample. */
@@ -47,14 +61,14 @@ final class LogSample {
      *
      * @param samplesLeft including this one
      */
-    void add(List<BatchView> batches, CommitFilter commits, int samplesLeft) {
+    void add(List<BatchView> fetched, CommitFilter commits, int samplesLeft) {
         long expected = next;
         double bytes = 0;
         long missing = 0;
         long gaps = 0;
         long markers = 0;
         boolean inGap = false;
-        for (BatchView batch : batches) {
+        for (BatchView batch : fetched) {
             long span = batch.lastOffset() + 1 - expected;
             // A fetch can begin inside its first batch.
             double share = Math.min(1, (double) span / (batch.lastOffset() + 1 - batch.baseOffset()));
@@ -72,16 +86,19 @@ final class LogSample {
             return;
         }
         if (next == start) {
-            oldestMs = batches.get(0).maxTimestamp();
+            oldestMs = fetched.get(0).maxTimestamp();
         }
         long elapsedMs =
-                batches.get(batches.size() - 1).maxTimestamp() - batches.get(0).maxTimestamp();
+                fetched.get(fetched.size() - 1).maxTimestamp() - fetched.get(0).maxTimestamp();
         transactionsPerSecond = elapsedMs >= 100 ? markers * 1000.0 / elapsedMs : 0;
         long covered = Math.max(expected - next, (end - next) / samplesLeft);
         double weight = (double) covered / (expected - next);
         estimatedBytes += weight * bytes;
         holes += weight * missing;
         runs += weight * gaps;
+        batches += weight * (fetched.size() - markers);
+        double merged = Math.max(bytes / MERGED_BYTES, (double) (expected - next - missing) / MERGED_RECORDS);
+        requests.merge(fetched.get(0).maxTimestamp(), weight * Math.min(fetched.size(), merged), Double::sum);
         next += covered;
     }
 
@@ -107,6 +124,19 @@ final class LogSample {
     /** The time of the first batch, or -1. */
     long oldestMs() {
         return oldestMs;
+    }
+
+    void onShareGroup(long offset) {
+        sharedOffset = Math.min(sharedOffset, Math.max(start, offset));
+    }
+
+    /** Those that the batches of records take, one after another. */
+    double roundTrips(long nowMs) {
+        double trips = sharedOffset < end ? batches * (end - sharedOffset) / offsets() / REQUESTS_IN_FLIGHT : 0;
+        for (Map.Entry<Long, Double> sample : requests.entrySet()) {
+            trips += sample.getValue() / (sample.getKey() < nowMs - PRODUCER_EXPIRY_MS ? 1 : REQUESTS_IN_FLIGHT);
+        }
+        return trips;
     }
 
     PushCost cost(boolean fillers) {

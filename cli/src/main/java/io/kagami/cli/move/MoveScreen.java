@@ -39,6 +39,7 @@ final class MoveScreen {
     private static final long LINE_EVERY_MS = 5_000;
     private static final int ROWS_MAX = 10;
     private static final int BAR_WIDTH = 24;
+    private static final long FAR_MS = 10;
 
     private final Screen result;
     private final Screen screen;
@@ -108,7 +109,11 @@ final class MoveScreen {
                 .fact(
                         "Time",
                         "about " + Times.duration(Math.max(1_000, forecast.durationMs())) + " at "
-                                + Forecast.BYTES_PER_SECOND / 1_000_000 + " MB/s, while the applications run");
+                                + Forecast.BYTES_PER_SECOND / 1_000_000 + " MB/s"
+                                + (forecast.roundTripMs() < FAR_MS
+                                        ? ""
+                                        : " and " + forecast.roundTripMs() + " ms to the target")
+                                + ", while the applications run");
         if (Forecast.unusedOffsetsMs(cost) >= 1_000 || cost.fillers() > 0) {
             answer.fact(
                     "Gaps",

@@ -29,6 +29,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
@@ -73,6 +74,7 @@ final class Planner {
         Set<String> names = metadata.topics().keySet();
         Set<String> groups = listing.within(names).keySet();
         checkSourceGroups(listing);
+        onShareGroups(topics, listing);
         Map<String, Integer> existing = Map.of();
         List<Acl> acls = List.of();
         if (!target.supports(ApiKeys.DESCRIBE_PRODUCERS) || !target.supports(ApiKeys.WRITE_TXN_MARKERS)) {
@@ -90,9 +92,21 @@ final class Planner {
             tryPush(topics, existing);
         }
         Forecast forecast =
-                new Forecast(topics, noFillers, InstantSource.system().millis());
-        warnings.addAll(forecast.warnings(roundTripMs()));
+                new Forecast(topics, noFillers, InstantSource.system().millis(), roundTripMs());
+        warnings.addAll(forecast.warnings());
         return new Plan(forecast, creations, existing.keySet(), groups, acls, refusals, warnings);
+    }
+
+    private static void onShareGroups(List<SourceTopic> topics, GroupReader.Listing listing) {
+        Map<String, List<LogSample>> logs =
+                topics.stream().collect(Collectors.toMap(SourceTopic::name, SourceTopic::partitions));
+        listing.within(logs.keySet()).values().stream()
+                .filter(GroupReader.Group::share)
+                .forEach(group -> group.offsets().forEach((at, offset) -> {
+                    if (at.partition() < logs.get(at.topic()).size()) {
+                        logs.get(at.topic()).get(at.partition()).onShareGroup(offset);
+                    }
+                }));
     }
 
     private long roundTripMs() {

@@ -126,6 +126,11 @@ final class Wording {
         return plain.replaceFirst("^[.;] ", "");
     }
 
+    /** The mirror that pushes calls the target its source. */
+    private static String ofTarget(String reason) {
+        return plain(reason.replaceAll("\\b([Tt]he) source\\b", "$1 target"));
+    }
+
     private static Fix fix(StatusCode code) {
         if (OF_TARGET.contains(code) || OF_SOURCE.contains(code)) {
             return Fix.SAVE_AND_START_OVER;
@@ -211,7 +216,10 @@ final class Wording {
             case HANDOVER_CANCELLED ->
                 "the topic has not finished"
                         + (values.containsKey("reason") ? ": " + plain(value.apply("reason")) : "");
-            case HANDOVER_PENDING -> "the target has not confirmed the last step: " + plain(value.apply("reason"));
+            case HANDOVER_PENDING -> "the target has not confirmed the last step: " + ofTarget(value.apply("reason"));
+            case PUSH_RETRYING -> "the copy to the target is retried: " + ofTarget(value.apply("reason"));
+            case PUSH_PENDING -> "the target's configs are not set yet: " + ofTarget(value.apply("reason"));
+            case NO_SPACE, DRAIN_DISK_FULL -> "the disk of --dir is full";
             default -> null;
         };
     }

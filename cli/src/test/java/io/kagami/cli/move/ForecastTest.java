@@ -32,11 +32,11 @@ class ForecastTest {
         List<SourceTopic> sparse =
                 List.of(topic("sparse", 1, log(0, 1_000_000, 100, 0), Map.of("cleanup.policy", "compact")));
         Forecast withoutCleaner =
-                new Forecast(sparse, Map.of("sparse", StatusCode.PUSH_NO_FILLERS.of("the cleaner is off")), NOW_MS);
+                new Forecast(sparse, Map.of("sparse", StatusCode.PUSH_NO_FILLERS.of("the cleaner is off")), NOW_MS, 0);
 
-        assertThat(new Forecast(sparse, Map.of(), NOW_MS).cost().fillers()).isEqualTo(990_000);
+        assertThat(new Forecast(sparse, Map.of(), NOW_MS, 0).cost().fillers()).isEqualTo(990_000);
         assertThat(withoutCleaner.cost().holes()).isEqualTo(990_000);
-        assertThat(withoutCleaner.warnings(0)).extracting(Finding::code).contains("PUSH_NO_FILLERS");
+        assertThat(withoutCleaner.warnings()).extracting(Finding::code).contains("PUSH_NO_FILLERS");
     }
 
     @Test
@@ -47,6 +47,25 @@ class ForecastTest {
 
         assertThat(log.cost(false).holes()).isZero();
         assertThat(log.bytes()).isBetween(1_000_000L, 1_020_000L);
+    }
+
+    private static long secondsAt50Ms(int partitions, LogSample log) {
+        return new Forecast(List.of(topic("t", partitions, log, Map.of())), Map.of(), NOW_MS, 50).durationMs() / 1000;
+    }
+
+    @Test
+    void eachRunOfMarkersTakesRoundTripsAndPartitionsOverlap() {
+        assertThat(secondsAt50Ms(1, log(0, 800, 2, 0))).isBetween(60L, 75L);
+        assertThat(secondsAt50Ms(6, log(0, 800, 2, 0))).isEqualTo(secondsAt50Ms(1, log(0, 800, 2, 0)));
+    }
+
+    @Test
+    void oldRecordsAndThoseOfAShareGroupTakeMoreRoundTrips() {
+        LogSample shared = log(0, 1_000_000, 1, 0);
+        assertThat(secondsAt50Ms(1, shared)).isBetween(14L, 16L);
+        assertThat(secondsAt50Ms(1, log(0, 1_000_000, 1, 2 * DAY_MS))).isBetween(54L, 57L);
+        shared.onShareGroup(900_000);
+        assertThat(secondsAt50Ms(1, shared)).isBetween(114L, 116L);
     }
 
     @Test
@@ -62,7 +81,8 @@ class ForecastTest {
                                 log(0, 1_000, 1, 7 * DAY_MS),
                                 Map.of("cleanup.policy", "compact", "retention.ms", "1"))),
                 Map.of(),
-                NOW_MS);
+                NOW_MS,
+                0);
 
         assertThat(forecast.urgent()).extracting(SourceTopic::name).containsExactly("old", "full");
         assertThat(forecast.retentionWarnings()).isEmpty();
@@ -74,7 +94,7 @@ class ForecastTest {
         for (SourceTopic topic : List.of(
                 topic("high", 1, log(start, start + 1_000, 1, 7 * DAY_MS), A_WEEK),
                 topic("large", 1, log(0, 1_000_000_000, 1, 3_600_000), Map.of("retention.ms", "3600000")))) {
-            assertThat(new Forecast(List.of(topic), Map.of(), NOW_MS).retentionWarnings())
+            assertThat(new Forecast(List.of(topic), Map.of(), NOW_MS, 0).retentionWarnings())
                     .extracting(Finding::code)
                     .containsExactly("RETENTION_MAY_WIN");
         }

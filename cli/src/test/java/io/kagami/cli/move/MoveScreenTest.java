@@ -52,7 +52,8 @@ class MoveScreenTest {
                         topic("orders", 6, log(50_000_000, 55_000_000, 1, 604_000_000), week),
                         topic("payments", 3, log(0, 1_000_000, 1, 1_000), week)),
                 Map.of(),
-                Samples.NOW_MS);
+                Samples.NOW_MS,
+                0);
         return new Plan(
                 forecast,
                 List.of(),

@@ -21,6 +21,13 @@ class WordingTest {
     }
 
     @Test
+    void aTargetThatIsDownIsNotCalledTheSource() {
+        assertThat(Wording.of("t", StatusCode.PUSH_RETRYING.of("the partition has no leader on the source"))
+                        .text())
+                .endsWith("no leader on the target");
+    }
+
+    @Test
     void namesAreNotReworded() {
         assertThat(Wording.of("t", StatusCode.HANDOVER_REWINDS.of("mirror, push"))
                         .text())

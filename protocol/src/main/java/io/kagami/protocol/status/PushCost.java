@@ -39,6 +39,10 @@ public record PushCost(
     /** What one partition reaches without network delay. */
     private static final double TRANSACTIONS_PER_SECOND = 270;
 
+    /** A run of markers goes alone, is confirmed by ListOffsets, and is followed by a batch that goes alone. */
+    private static final double ROUND_TRIPS_PER_RUN = 3;
+
+    private static final double MARKERS_IN_FLIGHT = 1_000;
     /** Cheaper markers are not worth a run of the target's cleaner. */
     private static final double FILLED_SECONDS_MIN = 2;
 
@@ -88,6 +92,15 @@ public record PushCost(
         return leading / LEADING_PER_SECOND + markerSeconds(holes, holeRuns) + fillers / FILLERS_PER_SECOND;
     }
 
+    /** The time that the markers of one partition take, one after another. */
+    public double markerMs(long roundTripMs) {
+        return holeRuns * runMs(roundTripMs) + 2 * roundTripMs * holes / MARKERS_IN_FLIGHT;
+    }
+
+    private static double runMs(long roundTripMs) {
+        return 1000 / TRANSACTIONS_PER_SECOND + ROUND_TRIPS_PER_RUN * roundTripMs;
+    }
+
     /** All that is written to one replica of the target, including what is deleted or cleaned again. */
     public long writtenBytes() {
         return bytes + Math.round(leading * LEADING_BYTES + holes * MARKER_BYTES + fillers * FILLER_BYTES);
@@ -102,12 +115,12 @@ public record PushCost(
     }
 
     /**
-     * Warns if a partition ends transactions faster than a push writes their markers, each of which takes two round trips.
+     * Warns if a partition ends transactions faster than a push writes their markers.
      *
      * @param roundTripMs to the target, or 0 if it is unknown
      */
     public Optional<Notice> overload(long roundTripMs) {
-        long limit = (long) (1 / (1 / TRANSACTIONS_PER_SECOND + 2 * roundTripMs / 1000.0));
+        long limit = Math.round(1000 / runMs(roundTripMs));
         return transactionRate > limit
                 ? Optional.of(StatusCode.PUSH_TRANSACTION_RATE.of(transactionRate, limit))
                 : Optional.empty();
