@@ -277,6 +277,12 @@ public enum TopicKey {
             null,
             any(ConfigDef.Type.STRING),
             "Set by a mirror: the source's min.insync.replicas, for a push or an undo that creates the topic again."),
+    MIRROR_SOURCE_CONFIGS(
+            RetentionRules.SOURCE_CONFIGS,
+            null,
+            null,
+            any(ConfigDef.Type.STRING),
+            "Set by a mirror: the source's configs that are not synced, for a push or an undo."),
     MIRROR_SUBSTITUTES(
             RetentionRules.SUBSTITUTES,
             null,

@@ -75,6 +75,9 @@ public interface CoordinatorCalls {
     /** A partition has entered MIRRORING. */
     CompletionStage<Void> mirroringStarted();
 
+    /** Completes when a sync has read the group offsets of the mirrored topic. Requires format version 11. */
+    CompletionStage<Void> awaitOffsets(String topic);
+
     /** A source broker does not know the topic, which may have been deleted. */
     CompletionStage<Void> topicUnknown(String topic);
 

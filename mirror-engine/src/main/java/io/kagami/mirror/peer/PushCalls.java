@@ -1,5 +1,6 @@
 package io.kagami.mirror.peer;
 
+import io.kagami.mirror.push.core.Traces;
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.core.PushProgress;
@@ -122,6 +123,20 @@ public interface PushCalls {
 
     /** What the push of a mirrored log into a new topic would cost. The other parameters are those of a {@link Target}. */
     CompletionStage<PushCost> estimate(MirrorPartition partition, Map<String, String> retention, boolean sweeps);
+
+    /**
+     * @param gaps whether the log has offsets that no batch has, and that would become markers
+     * @param sizeInBytes of the log on this cluster
+     */
+    record Outlook(Traces traces, boolean gaps, long sizeInBytes) {}
+
+    /**
+     * What a push from this offset would leave on the target. A buffer knows only the start of its source's log. Requires format version 11.
+     *
+     * @param retention as in a {@link Target}
+     * @param compactionLagMs the topic's {@code min.compaction.lag.ms}, or -1 if the push writes no fillers
+     */
+    CompletionStage<Outlook> outlook(MirrorPartition partition, long fromOffset, Map<String, String> retention, long compactionLagMs);
 
     /** @param offset the range's common offset, unless records below it differ or records above it are equal */
     record TailStart(long offset) {}

@@ -368,12 +368,13 @@ public enum Remedy {
                     "To use markers instead, end the push with --off, and run `kagami mirrors push NAME --topics TOPICS --recreate` while the cleaner is off",
                     "deletes the target's topic")),
     ALLOW_ON_TARGET("Add these ACLs on the target", "recover NAME --topics TOPICS"),
+    ALLOW_TARGET_CONFIGS(
+            "Allow that in the target's policy, or give the topic a value that the target accepts. If only the policy for new topics refuses it, create the topic on the target first"),
+    TIER_TARGET(
+            "Turn tiered storage on for the target's brokers. If their disks can hold the whole topic, create it there instead, with remote.storage.enable=false if the target knows that config"),
+    ALLOW_SWEEP(
+            "Turn the target's log cleaner on, and allow DESCRIBE_CONFIGS on its cluster and those changes of the topic's configs. If the records are too young, wait, or lower min.compaction.lag.ms on the source"),
     STOP_WRITERS("Stop them, and let their transactions end"),
-    DELETE_OLDER(
-            "They can stay there",
-            new Destructive(
-                    "If they must not return, delete them on the target with kafka-delete-records.sh",
-                    "removes their last copy")),
     PUSH_AGAIN(
             "Run `kagami mirrors recover NAME --topics TOPICS` to push those offsets again",
             "recover NAME --topics TOPICS"),

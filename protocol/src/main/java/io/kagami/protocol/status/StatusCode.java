@@ -1249,6 +1249,16 @@ public enum StatusCode {
             "a partition ends about {rate} transactions per second, and a push writes the markers of about {limit},"
                     + " so it may not catch up until the applications commit less often or stop"),
     PUSH_CONFIGS(DIFFERS, "until the handover, the target's topic has {configs}"),
+    PUSH_CONFIG_DIFF(
+            DIFFERS,
+            "the configs differ after the handover<; the target's topic changes {changes}><; it does not get {omitted}>"),
+    PUSH_HAS_MARKERS(
+            DIFFERS,
+            "on the target, markers stand for the transactions or gaps of partition {partitions}, so a search by time can return an earlier offset,"
+                    + " and kafka-go 0.4.50 and kafka-python up to 2.0.5 deliver the markers as records"),
+    PUSH_TIMESTAMP_TYPE(
+            DIFFERS,
+            "on the target, the records of partition {partitions} keep their timestamps, but have the type CreateTime instead of LogAppendTime"),
     PUSH_HISTORY_DELETED(
             DIFFERS,
             "the target has deleted records that have expired on this cluster too, in partition {partitions}; they are not pushed"),
@@ -1340,8 +1350,9 @@ public enum StatusCode {
             Remedy.RECREATE_TARGET),
     PUSH_TOPIC_TAKEN(
             DIFFERS,
-            "another client has created the target's topic before the push could; stop the clients that use it, and save any records that it has;"
-                    + " then delete it, which loses them, and create it with {replicas} replicas and the configs ({configs}) before you repeat the push"),
+            "another client has created the target's topic before the push could; stop the clients that use it;"
+ + " if it is empty, delete it, and create it with {replicas} replicas and the configs ({configs}); otherwise reassign it to that many replicas;"
+ + " then repeat the push"),
     PUSH_PLAN_OUTDATED(
             DIFFERS,
             "somebody else has changed the configs of the target's topic since the plan, so it was not deleted; repeat the command"),
@@ -1351,6 +1362,18 @@ public enum StatusCode {
     PUSH_CONFIGS_CONFLICT(
             DIFFERS,
             "somebody else has set {configs} on the target, which would alter pushed records; undo that, or end the push with --off and start it again"),
+    PUSH_CONFIGS_REFUSED(
+            DIFFERS,
+            "the target refuses {configs}, which the {step} needs: {reason}",
+            Remedy.ALLOW_TARGET_CONFIGS),
+    PUSH_UNTIERED(
+            DIFFERS,
+            "the source's topic has tiered storage, which the target refuses: {reason}",
+            Remedy.TIER_TARGET),
+    PUSH_NEEDS_CLEANER(
+            DIFFERS,
+            "the topic's gaps would become markers, which mislead a search by time and reach some clients as records, because {reason}",
+            Remedy.ALLOW_SWEEP),
     PUSH_EXCEEDS_RETENTION(
             DIFFERS,
             "with the markers for its holes, partition {partition} takes about {bytes} bytes on the target, so retention.bytes={limit} would delete records;"
@@ -1386,6 +1409,7 @@ public enum StatusCode {
     PUSH_UNREADABLE(DIFFERS, "the batch at offset {offset} cannot be pushed: {reason}", Remedy.RECOVER),
     PUSH_FENCING(DIFFERS, "waiting up to {seconds} s, because an unanswered write may still reach the target"),
     PUSH_RETRYING(DIFFERS, "the push is retrying: {reason}"),
+    PUSH_QUOTA(DIFFERS, "throttled by a quota of the target"),
     PUSH_OPEN_TRANSACTION(DIFFERS, "waiting for the transaction that is open at offset {offset}"),
     PUSH_SKIPPED(DIFFERS, "{offsets} offsets were deleted on this cluster before they were pushed"),
     PUSH_AWAITS_SWEEP(
@@ -1406,8 +1430,7 @@ public enum StatusCode {
     HANDOVER_CONFIGS(DIFFERS, "the target's topic gets {configs}"),
     HANDOVER_OLDER_RECORDS(
             DIFFERS,
-            "the target keeps records below this cluster's log start offset, in partition {partitions}",
-            Remedy.DELETE_OLDER),
+            "the target keeps records below this cluster's log start offset, in partition {partitions}; they may be the last copy, and stay there"),
     HANDOVER_LAG(DIFFERS, "offsets left to push or compare: {offsets}< ({reason})>"),
     HANDOVER_ACTIVE_GROUPS(REPEATS, "the groups {groups} still have members on this cluster", Remedy.STOP_CONSUMERS),
     HANDOVER_TARGET_GROUPS(

@@ -1,5 +1,6 @@
 package io.kagami.broker.metadata.core;
 
+import io.kagami.mirror.push.core.Traces;
 import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.push.core.Fillers;
 import io.kagami.mirror.push.core.Push;
@@ -27,6 +28,16 @@ final class PushCodec {
 
     /** Requires format 10: the target's configs are followed by its seal size. */
     private static final int FILLS = 2;
+
+    private static final int PENDING = 1;
+
+    /** Requires format 11: the fillers are followed by the traces. */
+    private static final int TRACED = 2;
+
+    private static final int CONTINUED = 1;
+    private static final int MARKED = 2;
+    private static final int TRANSACTIONS = 4;
+    private static final int APPEND_TIMES = 8;
 
     private PushCodec() {}
 
@@ -70,12 +81,17 @@ final class PushCodec {
                 .int64(progress.compaction().lastOffset());
         out.int64(progress.verifiedOffset()).int64(progress.confirmedOffset());
         // Requires format 10: the complement of the generation announces the fillers.
-        boolean filled = !progress.fillers().equals(Fillers.NONE);
+        boolean traced = !progress.traces().equals(Traces.NONE);
+ boolean filled = traced || !progress.fillers().equals(Fillers.NONE);
         out.int32(filled ? ~progress.generation() : progress.generation()).int32(progress.owner());
         out.list(Stream.ofNullable(progress.failure()).toList(), cause -> out.string(cause.code())
                 .strings(cause.values()));
         if (filled) {
+            out.int8((progress.fillers().pending() ? PENDING : 0) | (traced ? TRACED : 0));
             write(out, progress.fillers());
+        }
+        if (traced) {
+            write(out, progress.traces());
         }
     }
 
@@ -90,22 +106,37 @@ final class PushCodec {
                 in.list(() -> new Notice(in.string(), in.strings())).stream()
                         .findFirst()
                         .orElse(null));
-        return read.generation() >= 0
-                ? read
-                : read.ownedBy(~read.generation(), read.owner()).with(readFillers(in));
+        if (read.generation() >= 0) {
+            return read;
+        }
+        int flags = in.int8();
+        return read.ownedBy(~read.generation(), read.owner())
+                .with(readFillers(in, (flags & PENDING) != 0))
+                .with((flags & TRACED) == 0 ? Traces.NONE : readTraces(in));
+    }
+
+    private static void write(ByteWriter out, Traces traces) {
+        out.int8((traces.continued() ? CONTINUED : 0)
+                        | (traces.marked() ? MARKED : 0)
+                        | (traces.transactions() ? TRANSACTIONS : 0)
+                        | (traces.appendTimes() ? APPEND_TIMES : 0))
+                .int64(traces.surplusBytes());
+    }
+
+    private static Traces readTraces(ByteReader in) {
+        int flags = in.int8();
+        return new Traces((flags & CONTINUED) != 0, (flags & MARKED) != 0, (flags & TRANSACTIONS) != 0, (flags & APPEND_TIMES) != 0, in.int64());
     }
 
     private static void write(ByteWriter out, Fillers fillers) {
-        out.int8(fillers.pending() ? 1 : 0).int64(fillers.sweptOffset());
+        out.int64(fillers.sweptOffset());
         out.list(Stream.ofNullable(fillers.proof()).toList(), proof -> {
             out.int64(proof.records().from()).int64(proof.records().to()).int64(proof.digest());
             out.int64(proof.probed().from()).int64(proof.probed().to()).int64(proof.sealedOffset());
         });
     }
 
-    private static Fillers readFillers(ByteReader in) {
-        return new Fillers(
-                in.int8() != 0,
+    private static Fillers readFillers(ByteReader in, boolean pending) { return new Fillers(pending,
                 in.int64(),
                 in
                         .list(() -> new Fillers.Proof(

@@ -1,5 +1,6 @@
 package io.kagami.broker.metadata.core;
 
+import io.kagami.mirror.push.core.Traces;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.copy.align.core.CopyBack;
@@ -105,7 +106,17 @@ class PushRulesTest {
     }
 
     @Test
-    void fillersAndAHandoverExcludeEachOther() {
+    void tracesAreStoredWithAndWithoutFillers() {
+        int epoch = cluster.partition().electedEpoch();
+        assertThat(stores(epoch, progress().ownedBy(1, epoch))).isTrue();
+        for (Traces traces : List.of(new Traces(true, false, true, false, -5), new Traces(false, true, true, true, 7))) {
+            assertThat(stores(epoch, progress().with(traces).with(traces.marked() ? Fillers.NONE.begun() : Fillers.NONE))).isTrue();
+
+            assertThat(ClusterSnapshot.decode(ClusterSnapshot.encode(cluster.state())).topics().get("t").push()).isEqualTo(topic().push());
+        }
+    }
+
+    @Test void fillersAndAHandoverExcludeEachOther() {
         int epoch = cluster.partition().electedEpoch();
         Fillers filled =
                 new Fillers(true, 13, new Fillers.Proof(new Fillers.Range(14, 15), -16, new Fillers.Range(17, 18), 19));

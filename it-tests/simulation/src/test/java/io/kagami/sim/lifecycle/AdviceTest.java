@@ -38,7 +38,7 @@ class AdviceTest {
             Remedy.CHOOSE_WRITER,
             Remedy.NAME_TO_RECOVER,
             Remedy.REVIEW_OR_FORCE_TAIL,
-            Remedy.DELETE_OLDER,
+            
             Remedy.EXCLUDE_OTHER_TOPIC,
             Remedy.RELAY_ANEW);
 

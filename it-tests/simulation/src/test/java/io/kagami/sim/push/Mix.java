@@ -69,7 +69,7 @@ record Mix(
             configs.put("message.timestamp.type", "LogAppendTime");
         }
         if (random.nextInt(4) == 0) {
-            configs.put("max.message.bytes", "2000");
+            configs.putAll(Map.of("max.message.bytes", "2000", "segment.bytes", "1048576"));
         }
         int nodes = pick(random, List.of(1, 3));
         List<Event> weighted = new ArrayList<>(List.of(Event.values()));

@@ -43,7 +43,7 @@ class PushPlanTest {
                             StatusCode.PUSH_ADVANCES,
                             StatusCode.PUSH_HOLES,
                             StatusCode.PUSH_MARKER_CLIENTS,
-                            StatusCode.PUSH_EXCLUDED_CONFIGS,
+                            StatusCode.PUSH_CONFIG_DIFF,
                             StatusCode.PUSH_CONFIGS);
             world.mirror.run(2_000);
             assertThat(world.source.topics).isEmpty();

@@ -343,6 +343,11 @@ final class PushWorld extends TargetWorld {
                     log(partition).end == end || mayFail.contains(partition),
                     () -> audit + " does not end at " + end + " on the target");
             requireIdentical(partition, end);
+            long segmentBytes = target.cleaners.segmentBytesMax(log(partition));
+            Violation.require(
+                    segmentBytes <= Long.parseLong(target.configs(TOPIC).get("segment.bytes")),
+                    Invariant.SAME_TREATMENT,
+                    () -> audit + " has segments of up to " + segmentBytes + " bytes, which a follower would refuse");
         }
         groupOffsets.forEach((partition, offset) -> {
             GroupPosition commit =

@@ -56,6 +56,16 @@ final class TargetFillers {
                 }
             }
         });
+        // Another replica may lack the gap that was to get the last filler.
+        if (world.simulated.nodes().size() == 1) {
+            world.target.cleaners.beforePass = (log, activeOffset) -> {
+                long last = lastIn(log);
+                world.mirror.auditor.require(
+                        last < 0 || activeOffset <= last + 1,
+                        Invariant.SAME_TREATMENT,
+                        () -> "A sweep compacts up to offset " + activeOffset + ", but the last filler is at " + last);
+            };
+        }
         world.target.cleaners.afterPass = log -> {
             if (world.target.cleaners.uncleanedReplicas(log).stream().anyMatch(TargetFillers::areIn)) {
                 outcomes.accept(FillerOutcome.LATE_FOLLOWER);
@@ -89,16 +99,20 @@ final class TargetFillers {
     }
 
     static boolean areIn(SourceLog log) {
+        return lastIn(log) >= 0;
+    }
+
+    /** The offset of the last filler, or -1. */
+    private static long lastIn(SourceLog log) {
+        long last = -1;
         for (SourceLog.Batch batch : log.history.values()) {
             for (org.apache.kafka.common.record.internal.Record record : batch.decode()) {
-                if (record.offset() >= log.start
-                        && Stream.of(record.headers())
-                                .anyMatch(header -> header.key().equals("kagami.filler"))) {
-                    return true;
+                if (record.offset() >= log.start && Stream.of(record.headers()).anyMatch(header -> header.key().equals("kagami.filler"))) {
+                    last = record.offset();
                 }
             }
         }
-        return false;
+        return last;
     }
 
     static boolean areAwaited(MirrorPartitionDescription row) {

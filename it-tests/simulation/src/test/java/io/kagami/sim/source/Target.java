@@ -1,5 +1,6 @@
 package io.kagami.sim.source;
 
+import java.util.function.Predicate;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -46,7 +47,10 @@ public final class Target {
 
     /** Sees each request but Fetch before it is served, and decides its fault. It must not wait. */
     public Function<ApiMessage, WriteFault> faults = request -> WriteFault.NONE;
-    /** The probability that the expiry of producer state has run since that state was last used. */
+    /** Decides on a topic's overrides, when it is created and when they are changed. */
+ public Predicate<Map<String, String>> policy = overrides -> true;
+
+ /** The probability that the expiry of producer state has run since that state was last used. */
     public double expiryChecks;
 
     /** What DescribeTransactions returns, by transactional ID. */

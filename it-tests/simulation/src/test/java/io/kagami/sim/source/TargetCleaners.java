@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 
 /** The log cleaners of a target's brokers, which are off until they are started. A segment rolls only by its size, and each follower is cleaned later than its leader. */
 public final class TargetCleaners {
@@ -18,7 +19,10 @@ public final class TargetCleaners {
 
     public int followerDelayMsMax = 3_000;
 
-    /** Runs after each pass over a log. */
+    /** Runs before each pass over a log, with the offset of its active segment. */
+ public ObjLongConsumer<SourceLog> beforePass = (log, activeOffset) -> {};
+
+ /** Runs after each pass over a log. */
     public Consumer<SourceLog> afterPass = log -> {};
 
     private final Source source;
@@ -29,6 +33,7 @@ public final class TargetCleaners {
     private static final class Segments {
         long activeOffset;
         long cleanedOffset;
+ long segmentBytesMax;
 
         /** By broker, the log as it was before the last pass. */
         final Map<Integer, SourceLog> uncleaned = new TreeMap<>();
@@ -54,7 +59,13 @@ public final class TargetCleaners {
         return logs.computeIfAbsent(log, key -> new Segments());
     }
 
+    /** The highest {@code segment.bytes} under which the log was written. A follower cannot copy a segment above the topic's present value. */
+    public long segmentBytesMax(SourceLog log) {
+        return of(log).segmentBytesMax;
+    }
+
     void beforeAppend(String topic, SourceLog log, int bytes) {
+        of(log).segmentBytesMax = Math.max(of(log).segmentBytesMax, Long.parseLong(source.target.configs(topic).get("segment.bytes")));
         long segmentBytes =
                 started ? Long.parseLong(source.target.configs(topic).get("segment.bytes")) : UNREACHED_BYTES;
         if (segmentBytes < UNREACHED_BYTES
@@ -83,7 +94,8 @@ public final class TargetCleaners {
         if (segments.activeOffset <= segments.cleanedOffset || segments.activeOffset > log.shown()) {
             return;
         }
-        SourceLog before = log.copy();
+        beforePass.accept(log, segments.activeOffset);
+ SourceLog before = log.copy();
         for (int broker : source.nodes.keySet()) {
             if (broker != log.leader && segments.uncleaned.putIfAbsent(broker, before) == null) {
                 source.env.after(

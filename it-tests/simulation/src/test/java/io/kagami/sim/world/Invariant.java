@@ -78,6 +78,8 @@ public enum Invariant {
     COMPLETE_HANDOVER,
     /** The configs and group offsets that others have set on the target outlast a push, unless a command has named them. */
     UNHARMED_TARGET,
+    /** A follower can copy a pushed topic, and a sweep takes no record from consumers that its last filler does not follow. */
+    SAME_TREATMENT,
     /** Until the pushed records are copied back, a failover restores them, and their loss on the target fails the partition. */
     RETAINED_HANDOVER,
     /** The logs of a buffer exceed {@code mirror.buffer.bytes} only by the responses in flight and by open transactions. */

@@ -196,9 +196,8 @@ final class HandoverCommand implements Runnable {
                     return peers.topics().configs(topic.name(), target.controller());
                 })
                 .thenCompose(configs -> {
-                    Map<String, String> changes = peers.finalConfigs(
-                            topic.name(), configs, topic.push().configBaseline(), peers.localConfigs(topic.name()));
-                    return peers.topics().alter(topic.name(), changes, true).thenRun(() -> {
+                    Map<String, String> changes = peers.configChanges(topic).afterHandover(configs);
+return peers.topics().alter(topic.name(), changes, true).thenRun(() -> {
                         operation.advance(State.CHECKING, 0, notices.size());
                         notices.get(topic.name()).addAll(peers.foreignConfigs(topic, configs));
                         if (!changes.isEmpty()) {

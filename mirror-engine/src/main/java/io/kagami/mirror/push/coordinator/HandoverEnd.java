@@ -1,5 +1,7 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.push.core.Traces;
+import java.util.function.Function;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
@@ -127,8 +129,11 @@ record HandoverEnd(PushPeers peers, PushedTopic topic) {
     }
 
     private Receipt receipt(ReceiptGroups groups, Set<String> different, List<Notice> notices) {
-        List<Notice> differences = Stream.concat(
-                        PushResults.naming(StatusCode.HANDOVER_OFFSETS_DIFFER, different), notices.stream())
+        List<Notice> differences = Stream.of(
+                        PushResults.naming(StatusCode.HANDOVER_OFFSETS_DIFFER, different),
+                        notices.stream(),
+                        Traces.notices(topic.push().partitions().stream().map(PushProgress::traces).toList()).stream())
+                .flatMap(Function.identity())
                 .toList();
         boolean forced = peers.mirror().cluster().operations().of(peers.mirror().name()).stream()
                 .map(StoredOperation::request)

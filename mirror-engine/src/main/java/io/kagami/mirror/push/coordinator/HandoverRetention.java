@@ -1,5 +1,8 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.peer.PushCalls;
+import io.kagami.mirror.push.core.Traces;
+import org.apache.kafka.common.TopicPartition;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.loop.Halt;
@@ -31,8 +34,7 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
     }
 
     Optional<Notice> obstacle() {
-        DestinationConfigs local = peers.localConfigs(topic.name());
-        List<String> shorter = topic.push().target().configs().shorterRetention(local);
+        List<String> shorter = peers.configs(topic).last().shorterRetention();
         boolean undo = operation.request().selection().permits().contains(Permit.UNDO);
         return acceptable().filter(cause -> !isAccepted()).or(() -> PushResults.naming(
                         StatusCode.HANDOVER_DELETES, undo ? UndoTarget.conflicts(shorter) : shorter)
@@ -41,7 +43,7 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
 
     /** The obstacle that {@code --accept-config} overrides. */
     private Optional<Notice> acceptable() {
-        TargetConfigs original = topic.push().target().configs();
+        
         DestinationConfigs local = peers.localConfigs(topic.name());
         if (local.value(TopicConfig.CLEANUP_POLICY_CONFIG).isEmpty()) {
             // The target would be left without a policy too.
@@ -50,7 +52,7 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
                 return suspension;
             }
         }
-        Map<String, String> destructive = original.destructiveChanges(local);
+        Map<String, String> destructive = peers.configs(topic).last().destructiveChanges();
         boolean hasHistory = topic.push().partitions().stream()
                 .anyMatch(partition -> partition.origin().startOffset() > 0);
         // A hold has kept the replaced policy from running here, and nothing would keep it from running there.
@@ -79,18 +81,43 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
                 failure -> Optional.of(StatusCode.ACCEPT_NOT_COUNTED.of(Texts.reason(failure))));
     }
 
-    /** Fails if a partition of a compacted topic is above its size limit on the target. */
+    /** Fails if its markers take a partition above its size limit on the target. */
     CompletableFuture<Void> checkSizes() {
-        OptionalLong limit = topic.push().target().configs().sizeLimit(peers.localConfigs(topic.name()));
-        if (limit.isEmpty() || isAccepted()) {
+        OptionalLong limit = peers.configs(topic).last().sizeLimit();
+        List<MirrorPartition> inflated = limit.isEmpty() || isAccepted()
+                ? List.of()
+                : topic.partitions().stream().filter(id -> traces(id).inflate(limit.getAsLong()) || hasUncountedMarkers()).toList();
+        if (inflated.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        return SourceSizes.ofPartitions(peers.client().cluster(), topic.name())
-                .thenAccept(sizes -> sizes.forEach((partition, bytes) -> {
-                    if (bytes > limit.getAsLong()) {
-                        throw new Halt(
-                                StatusCode.PUSH_EXCEEDS_RETENTION.of(partition.partition(), bytes, limit.getAsLong()));
-                    }
-                }));
+        return SourceSizes.ofPartitions(peers.client().cluster(), topic.name()).thenAccept(sizes -> {
+            for (MirrorPartition id : inflated) {
+                long bytes = sizes.getOrDefault(new TopicPartition(id.topic(), id.partition()), 0L);
+if (bytes > limit.getAsLong()) {
+throw new Halt(StatusCode.PUSH_EXCEEDS_RETENTION.of(id.partition(), bytes, limit.getAsLong()));
+                }
+            }
+        });
+    }
+
+    private Traces traces(MirrorPartition id) {
+        return topic.push().partitions().get(id.partition()).traces();
+    }
+
+    /** A push without fillers writes a marker for each compacted record, and has not counted those from before format 11. */
+    private boolean hasUncountedMarkers() {
+        return topic.push().target().sealBytes() == 0 && peers.mirror().compacted(topic.name());
+    }
+
+    /** The refusal of the first partition whose markers would take it above the limit. */
+    static Optional<Notice> excess(List<PushCalls.Outlook> partitions, OptionalLong limit) {
+        for (int number = 0; number < partitions.size() && limit.isPresent(); number++) {
+            Traces traces = partitions.get(number).traces();
+            long bytes = partitions.get(number).sizeInBytes() + traces.surplusBytes();
+            if (traces.inflate(limit.getAsLong()) && bytes > limit.getAsLong()) {
+                return Optional.of(StatusCode.PUSH_EXCEEDS_RETENTION.of(number, bytes, limit.getAsLong()));
+            }
+        }
+        return Optional.empty();
     }
 }

@@ -1,5 +1,11 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.peer.CoordinatorCalls;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.push.core.ConfigChanges;
+import io.kagami.mirror.push.core.PushConfigs;
+import java.util.function.ToLongFunction;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -96,16 +102,42 @@ record PushPeers(
                 .isPresent();
     }
 
-    /** The changes that a handover makes to these configs of the target. */
-    Map<String, String> finalConfigs(
-            String topic, TargetConfigs current, TargetConfigs.Baseline baseline, DestinationConfigs local) {
-        return wasRelayed(topic) ? current.afterRelay(baseline, local) : current.afterHandover(baseline, local);
+    PushConfigs configs(PushedTopic topic) {
+        return topic.push().configs(localConfigs(topic.name()), wasRelayed(topic.name()));
+    }
+
+    ConfigChanges configChanges(PushedTopic topic) {
+        return new ConfigChanges(configs(topic), memory(topic.name()).carriedOver());
+    }
+
+    /** Of a topic that the target has. */
+    ConfigTrial trial(TargetTopics.Topic found, TargetConfigs configs) {
+        return new ConfigTrial(topics(), found, found.partitions(), new TargetTopics.Template(found.replicas(), configs));
+    }
+
+    /** Empty until all nodes have format 11. See {@link PushCalls#outlook}. */
+    CompletableFuture<List<PushCalls.Outlook>> outlooks(LocalTopic topic, ToLongFunction<MirrorPartition> from, Map<String, String> retention, long compactionLagMs) {
+        return flow().each(
+                mirror.cluster().supports(Feature.FORMAT_11) ? mirror.partitionsOf(topic) : List.<MirrorPartition>of(),
+                PARTITIONS_AT_ONCE,
+                id -> atLeader(id, leader -> leader.outlook(id, from.applyAsLong(id), retention, compactionLagMs)));
+    }
+
+    /** A push keeps the batches that share groups have yet to consume, so it gives the mirror of a relayed topic some time to find them. */
+    CompletableFuture<Void> awaitSourceGroups(LocalTopic topic) {
+        if (!topic.role().isMirrored() || !mirror.cluster().supports(Feature.FORMAT_11)) {
+            return completedFuture(null);
+        }
+        return flow().retry(RETRY_MS, () -> flow().within(
+                RETRY_MS,
+                flow().on(nodes.on(mirror.leadership().coordinator(topic.mirror()), CoordinatorCalls.class, topic.mirror(), WORK_TIMEOUT_MS).awaitOffsets(topic.name())),
+                null));
     }
 
     /** Names what somebody else has set on the target during the push. */
     List<Notice> foreignConfigs(PushedTopic topic, TargetConfigs current) {
         Map<String, String> changed =
-                current.changedByOthers(topic.push().configBaseline(), localConfigs(topic.name()));
+                configChanges(topic).byOthers(current);
         return changed.isEmpty()
                 ? List.of()
                 : List.of(StatusCode.PUSH_CONFIGS_CHANGED.of(TargetConfigs.describe(changed)));

@@ -1,5 +1,10 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.push.core.ConfigChanges;
+import io.kagami.mirror.push.core.ConfigDiff;
+import io.kagami.mirror.push.core.FinalConfigs;
+import io.kagami.mirror.push.core.PushConfigs;
+import io.kagami.mirror.push.core.Traces;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
@@ -95,7 +100,7 @@ final class PushPlan {
     private long roundTripMs;
 
     /** Why the push cannot write fillers, or null. */
-    private String noFillers;
+    private TargetCleaner.Obstacle noFillers;
 
     private PushPlan(PushPeers peers, LocalTopic local, Topic target, Options options) {
         this.peers = peers;
@@ -146,11 +151,15 @@ final class PushPlan {
             refusals.add(StatusCode.PUSH_UNSUPPORTED.of("the topic has no ID; raise inter.broker.protocol.version"));
         } else if (target.partitions() > local.partitions() && !(undo && mayRecreate)) {
             refusals.add(StatusCode.PUSH_MORE_PARTITIONS.of(target.partitions(), local.partitions()));
+            if (target.allows(AclOperation.READ)) {
+                return peers.logsOf(target).thenAccept(found -> logs = found);
+            }
         } else if (target.allows(AclOperation.READ) && target.allows(AclOperation.DESCRIBE_CONFIGS)) {
             return (target.exists() ? inspectExisting() : inspectNew())
                     .thenCompose(inspected -> measureRoundTrip())
                     .thenRun(this::addCosts)
-                    .thenCompose(costed -> inspectGroups())
+.thenCompose(costed -> inspectResult())
+                    .thenCompose(inspected -> inspectGroups())
                     .exceptionally(failure -> {
                         if (!(Causes.of(failure) instanceof Halt halt)) {
                             throw new CompletionException(Causes.of(failure));
@@ -185,7 +194,7 @@ final class PushPlan {
                 && (!continues || logs.stream().allMatch(TargetLog::isEmpty));
         return earlier.isEmpty()
                 && interrupted.isEmpty()
-                && (unproven || recreates || target.partitions() > local.partitions());
+                && (unproven || recreates);
     }
 
     private CompletableFuture<Void> inspectNew() {
@@ -194,16 +203,12 @@ final class PushPlan {
                     Errors.TOPIC_ALREADY_EXISTS.code(), "the topic is being created or deleted on the target"));
             template = interrupted.isPresent()
                     ? orSaved(defaults.replicas(), defaults.configs())
-                    : durable(defaults.replicas(), defaults.configs().forNewTopic(peers.localConfigs(local.name())));
+                    : durable(defaults.replicas(), finalConfigs(defaults.configs()).forNewTopic());
             Map<String, String> overrides = template.configs().overrides();
             notices.add(StatusCode.PUSH_CREATES
                     .of(local.partitions(), template.replicas())
                     .with("side", undo ? "source" : "target")
                     .with("configs", overrides.isEmpty() ? null : TargetConfigs.describe(overrides)));
-            Map<String, String> excluded = template.configs().excludedOverrides(peers.localConfigs(local.name()));
-            if (!excluded.isEmpty()) {
-                notices.add(StatusCode.PUSH_EXCLUDED_CONFIGS.of(TargetConfigs.describe(excluded)));
-            }
             requireBrokers();
             return survey().thenRun(() -> refusals.addAll(obstacles()));
         });
@@ -248,15 +253,12 @@ final class PushPlan {
         return peers.topics()
                 .configs(local.name(), target.controller())
                 .thenCompose(configs -> {
-                    // A push that has not restored the configs still knows the real ones.
-                    DestinationConfigs own = peers.localConfigs(local.name());
+                    
                     described = configs;
                     template = orSaved(
                             isReplaced() ? enoughReplicas(target.replicas()) : target.replicas(),
-                            earlier.filter(push -> push.isActive() || configs.areOfPush(own))
-                                    .map(push -> configs.withoutPush(push.configBaseline(), own))
-                                    .orElse(configs));
-                    return peers.logsOf(target);
+                            earlier.map(push -> withoutPush(configs, push)).orElse(configs));
+return peers.logsOf(target);
                 })
                 .thenCompose(first -> {
                     logs = first;
@@ -279,6 +281,14 @@ final class PushPlan {
                                     .thenCompose(this::decide)
                             : decide(failures);
                 });
+    }
+
+    /** A push that has not restored the configs still knows the real ones. */
+    private TargetConfigs withoutPush(TargetConfigs configs, Push push) {
+        PushConfigs ofPush = push.configs(peers.localConfigs(local.name()), local.role().isMirrored());
+        return push.isActive() || ofPush.mayHaveLeft(configs)
+                ? configs.with(new ConfigChanges(ofPush, push.memory().carriedOver()).afterPush(configs), push.target().configs())
+                : configs;
     }
 
     /** Names a topic that another client has created with fewer replicas than planned. */
@@ -352,7 +362,8 @@ final class PushPlan {
     }
 
     private CompletableFuture<Void> survey() {
-        return new TargetCleaner(peers).obstacle(target, template.configs()).thenCompose(obstacle -> {
+        boolean pushedAll = recreates || logs.stream().allMatch(TargetLog::isEmpty) || earlier.filter(Push::isAllPushed).isPresent();
+        return new TargetCleaner(peers).obstacle(trial(), sweepingConfigs(), pushedAll).thenCompose(obstacle -> {
             noFillers = obstacle.orElse(null);
             return surveyPartitions();
         });
@@ -402,7 +413,7 @@ final class PushPlan {
         List<Integer> filled =
                 partitionsWhere(survey -> survey.start().fillers().pending());
         if (noFillers != null && !filled.isEmpty()) {
-            obstacles.add(StatusCode.PUSH_FILLERS_UNSWEPT.of(Texts.named(filled, String::valueOf), noFillers));
+            obstacles.add(StatusCode.PUSH_FILLERS_UNSWEPT.of(Texts.named(filled, String::valueOf), noFillers.reason()));
         }
         boolean suspect = mayRecreate
                 || HeldRecords.marked(peers.localConfigs(local.name())).any();
@@ -475,12 +486,8 @@ final class PushPlan {
         needed.add(AclOperation.DELETE);
         notices.add(StatusCode.PUSH_RECREATES.of(reason.cause()));
         requireBrokers();
-        // Nothing is deleted unless the target permits a creation, and accepts the configs that the push needs.
-        return peers.topics()
-                .template(target, local.partitions())
-                .thenCompose(mayCreate -> peers.topics()
-                        .alter(local.name(), template.configs().forPush(peers.localConfigs(local.name())), true))
-                .thenCompose(valid -> survey());
+        // Nothing is deleted unless the target permits a creation.
+        return peers.topics().template(target, local.partitions()).thenCompose(mayCreate -> survey());
     }
 
     private void requireBrokers() {
@@ -507,13 +514,55 @@ final class PushPlan {
                 .thenAccept(times -> roundTripMs = Collections.min(times));
     }
 
-    /** 0 if the push writes no fillers. Those of an earlier push are padded for its size. */
-    int sealBytes() {
-        return noFillers != null
-                ? 0
-                : earlier.filter(Push::hasFillers)
-                        .map(push -> push.target().sealBytes())
-                        .orElse(TargetConfigs.sealBytes(peers.localConfigs(local.name())));
+    private FinalConfigs finalConfigs(TargetConfigs original) {
+        return new FinalConfigs(original, peers.localConfigs(local.name()), local.role().isMirrored());
+    }
+
+    /** The fillers of an earlier push are padded for its size. */
+    private PushConfigs sweepingConfigs() {
+        FinalConfigs last = finalConfigs(template.configs());
+        return new PushConfigs(last, earlier.filter(push -> push.hasFillers() && !recreates).map(push -> push.target().sealBytes()).orElse(PushConfigs.sealBytes(last)));
+    }
+
+    PushConfigs configs() {
+        return noFillers == null ? sweepingConfigs() : new PushConfigs(finalConfigs(template.configs()), 0);
+    }
+
+    private ConfigTrial trial() {
+        return new ConfigTrial(peers.topics(), target, local.partitions(), template);
+    }
+
+    /** Finds how Kafka would treat the pushed topic, and refuses what would harm it. */
+    private CompletableFuture<Void> inspectResult() {
+        if (isRefused() || !target.allows(AclOperation.ALTER_CONFIGS)) {
+            return completedFuture(null);
+        }
+        FinalConfigs last = configs().last();
+        return trial().run(configs())
+                .thenCompose(passed -> {
+                    if (!passed.ofPush().isEmpty()) {
+                        notices.add(StatusCode.PUSH_CONFIGS.of(TargetConfigs.describe(passed.ofPush())));
+                    }
+                    new ConfigDiff(last, passed.after()).notice(target.exists()).ifPresent(notices::add);
+                    return peers.outlooks(local, this::firstOffset, Map.of(), noFillers == null ? last.compactionLagMs() : -1);
+                })
+                .thenAccept(outlooks -> {
+                    notices.addAll(Traces.notices(outlooks.stream().map(PushCalls.Outlook::traces).toList()));
+                    HandoverRetention.excess(outlooks, last.sizeLimit()).ifPresent((acceptsConfigs ? notices : refusals)::add);
+                    if (outlooks.stream().anyMatch(PushCalls.Outlook::gaps) && needsFillers(last)) {
+                        refusals.add(StatusCode.PUSH_NEEDS_CLEANER.of(noFillers == null ? "the records before them are younger than min.compaction.lag.ms" : noFillers.reason()));
+                    }
+                });
+    }
+
+    private long firstOffset(MirrorPartition id) {
+        PushProgress.Origin origin = surveys.get(id.partition()).start().origin();
+        return Math.max(origin.startOffset(), origin.fillOffset());
+    }
+
+    /** Every other push follows a stop, whose offset becomes a marker anyway. */
+    private boolean needsFillers(FinalConfigs last) {
+        return peers.mirror().isBuffer() && last.isCompacted() && !TargetCleaner.KAGAMI.equals(noFillers);
     }
 
     private void addCosts() {
@@ -524,12 +573,6 @@ final class PushPlan {
             return;
         }
 
-        template.configs().sizeLimit(peers.localConfigs(local.name())).ifPresent(limit -> IntStream.range(
-                        0, surveys.size())
-                .mapToObj(number -> surveys.get(number).cost().excess(number, limit))
-                .flatMap(Optional::stream)
-                .findFirst()
-                .ifPresent((acceptsConfigs ? notices : refusals)::add));
         PushCost cost = surveys.stream().map(Survey::cost).reduce(PushCost.NONE, PushCost::plus);
         notices.addAll(cost.notices(local.partitions()));
         if (noFillers != null
@@ -538,19 +581,15 @@ final class PushPlan {
                 && (peers.mirror().isBuffer()
                         || surveys.stream()
                                 .anyMatch(survey -> survey.cost().withFillers().fillers() > 0))) {
-            notices.add(StatusCode.PUSH_NO_FILLERS.of(noFillers));
+            notices.add(StatusCode.PUSH_NO_FILLERS.of(noFillers.reason()));
         }
         cost.overload(roundTripMs).ifPresent(notices::add);
         if (cost.leading() > 0) {
             needed.add(AclOperation.DELETE);
         }
-        Map<String, String> changes = template.configs().forPush(peers.localConfigs(local.name()));
-        if (!changes.isEmpty()) {
-            notices.add(StatusCode.PUSH_CONFIGS.of(TargetConfigs.describe(changes)));
         }
-    }
 
-    boolean isRefused() {
+boolean isRefused() {
         return !refusals.isEmpty();
     }
 

@@ -1,5 +1,7 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.push.core.ConfigChanges;
+import io.kagami.mirror.push.core.PushConfigs;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -169,20 +171,22 @@ final class PushStages {
 
     /** It also runs after a recover and a reverted handover, when somebody else may have set an override. */
     private CompletableFuture<Void> setConfigs(PushedTopic topic) {
-        return unlessDeleted(topic, existing -> grow(topic, existing)
-                .thenCompose(found -> apply(topic, found, configs -> {
-                    DestinationConfigs local = peers.localConfigs(topic.name());
-                    Map<String, String> changes = configs.forPush(local);
-                    Map<String, String> foreign =
-                            configs.changedByOthers(topic.push().configBaseline(), local);
-                    foreign.keySet().retainAll(changes.keySet());
-                    changes.keySet().removeAll(foreign.keySet());
-                    foreign.keySet().retainAll(TargetConfigs.ALTERING_RECORDS);
-                    if (!foreign.isEmpty()) {
-                        throw new Halt(StatusCode.PUSH_CONFIGS_CONFLICT.of(TargetConfigs.describe(foreign)));
-                    }
-                    return changes;
-                })));
+        return unlessDeleted(topic, existing -> grow(topic, existing).thenCompose(found -> peers.topics()
+                .configs(topic.name(), found.controller())
+                .thenCompose(configs -> peers.trial(found, configs).messageBytes(peers.configs(topic)))
+                .thenCompose(messageBytes -> apply(topic, found, configs -> forPush(topic, configs, messageBytes)))));
+    }
+
+    private Map<String, String> forPush(PushedTopic topic, TargetConfigs configs, long messageBytes) {
+        Map<String, String> changes = peers.configs(topic).forPush(configs, messageBytes);
+        Map<String, String> foreign = peers.configChanges(topic).byOthers(configs);
+        foreign.keySet().retainAll(changes.keySet());
+        changes.keySet().removeAll(foreign.keySet());
+        foreign.keySet().retainAll(PushConfigs.ALTERING_RECORDS);
+        if (!foreign.isEmpty()) {
+            throw new Halt(StatusCode.PUSH_CONFIGS_CONFLICT.of(TargetConfigs.describe(foreign)));
+        }
+        return changes;
     }
 
     /** The mirror of a relayed topic may have added partitions. */
@@ -199,7 +203,7 @@ final class PushStages {
                 found -> apply(
                         topic,
                         found,
-                        configs -> configs.afterPush(topic.push().configBaseline(), peers.localConfigs(topic.name()))));
+                        configs -> peers.configChanges(topic).afterPush(configs)));
     }
 
     /** A topic that no broker has any more has no configs to change, and its partitions' leaders fail the push. One broker alone may have outdated metadata. */
@@ -217,28 +221,20 @@ final class PushStages {
             return CompletableFuture.failedFuture(new Refused(
                     Errors.CONCURRENT_TRANSACTIONS.code(), "another change of the target's configs is running"));
         }
-        DestinationConfigs local = peers.localConfigs(topic.name());
+        PushConfigs checked = peers.configs(topic);
         return peers.targetOf(topic)
-                .thenCompose(found -> rememberCarriedOver(topic, found, local)
-                        .thenCompose(baseline -> apply(
-                                topic, found, configs -> peers.finalConfigs(topic.name(), configs, baseline, local))))
-                .whenComplete((restored, failure) -> {
+                .thenCompose(found -> apply(topic, found, configs -> new ConfigChanges(checked, peers.memory(topic.name()).carriedOver()).afterHandover(configs)))
+.whenComplete((restored, failure) -> {
                     busy.remove(topic.name());
                     advance(topic.name());
                 });
     }
 
-    private CompletableFuture<TargetConfigs.Baseline> rememberCarriedOver(
-            PushedTopic topic, TargetTopics.Topic found, DestinationConfigs local) {
-        TargetConfigs.Baseline baseline = topic.push().configBaseline();
-        return peers.topics().configs(topic.name(), found.controller()).thenCompose(configs -> {
-            List<String> unknown = baseline.unknown(peers.finalConfigs(topic.name(), configs, baseline, local));
-            TargetMemory memory = peers.memory(topic.name()).plusCarriedOver(unknown);
-            return unknown.isEmpty()
-                    ? completedFuture(baseline)
-                    : peers.remember(topic.topicId(), memory)
-                            .thenApply(stored -> topic.push().with(memory).configBaseline());
-        });
+    private CompletableFuture<Void> remember(PushedTopic topic, Map<String, String> changes) {
+        List<String> unknown = peers.configChanges(topic).unknown(changes);
+        return unknown.isEmpty()
+                ? completedFuture(null)
+                : peers.remember(topic.topicId(), peers.memory(topic.name()).plusCarriedOver(unknown));
     }
 
     /** A move waits less where a late config can at most reject a write. After its handover, nothing writes before the applications have restarted. */
@@ -247,13 +243,8 @@ final class PushStages {
         boolean harmless = push.stage().isReadOnly()
                 || (push.stage() == Push.Stage.PREPARING
                         && push.target().sealBytes() == 0
-                        && Collections.disjoint(
-                                push.target()
-                                        .configs()
-                                        .forPush(peers.localConfigs(topic.name()))
-                                        .keySet(),
-                                TargetConfigs.ALTERING_RECORDS));
-        return harmless ? peers.mirror().options().pauseMs(CONFIG_DELAY_MS) : CONFIG_DELAY_MS;
+                        && Collections.disjoint(peers.configs(topic).forPush(push.target().configs(), 0).keySet(), PushConfigs.ALTERING_RECORDS));
+return harmless ? peers.mirror().options().pauseMs(CONFIG_DELAY_MS) : CONFIG_DELAY_MS;
     }
 
     /** Completes when every broker has the configs. */
@@ -261,21 +252,18 @@ final class PushStages {
             PushedTopic topic, TargetTopics.Topic found, Function<TargetConfigs, Map<String, String>> changes) {
         TargetTopics target = peers.topics();
         return target.configs(topic.name(), found.controller())
-                // A deposed coordinator must not change the configs of a topic that has moved on.
-                .thenCompose(configs -> peers.flow()
-                        .on(peers.mirror().leadership().catchUp())
+                .thenApply(changes)
+                .thenCompose(wanted -> remember(topic, wanted)
+                        // A deposed coordinator must not change the configs of a topic that has moved on.
+                        .thenCompose(stored -> peers.flow().on(peers.mirror().leadership().catchUp()))
                         .thenCompose(current -> {
-                            if (peers.mirror()
-                                    .pushed(topic.name())
-                                    .filter(now ->
-                                            now.push().index() == topic.push().index())
-                                    .isEmpty()) {
+                            if (peers.mirror().pushed(topic.name()).filter(now -> now.push().index() == topic.push().index()).isEmpty()) {
                                 throw new Halt(StatusCode.SUPERSEDED.of());
                             }
-                            return target.alter(topic.name(), changes.apply(configs), false);
+                            return target.alter(topic.name(), wanted, false);
                         }))
                 .thenCompose(altered -> peers.flow().delay(configDelayMs(topic)))
-                .thenCompose(later -> Tasks.all(found.brokers().stream()
+.thenCompose(later -> Tasks.all(found.brokers().stream()
                         .map(broker -> target.configs(topic.name(), broker))
                         .toList()))
                 .thenAccept(all -> all.stream()

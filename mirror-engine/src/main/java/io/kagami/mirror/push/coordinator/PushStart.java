@@ -326,14 +326,14 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
 
     private CompletableFuture<Void> store(PushPlan plan, Readers readers) {
         TargetConfigs configs = plan.template().configs();
-        DestinationConfigs own = peers.localConfigs(local.name());
+        
         CompletableFuture<Long> producerId = plan.earlier()
                 .map(push -> completedFuture(push.target().producerId()))
                 .orElseGet(peers.topics()::newProducerId);
         CompletableFuture<Long> expiryMs =
                 peers.topics().producerExpiryMs(plan.target().controller());
         return CompletableFuture.allOf(
-                        producerId, expiryMs, peers.topics().alter(local.name(), configs.forPush(own), true))
+                        producerId, expiryMs, peers.awaitSourceGroups(local))
                 .thenCompose(valid -> {
                     requireUnchanged();
                     Optional<Push> before =
@@ -353,9 +353,9 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
                             plan.target().id(),
                             producerId.join(),
                             expiryMs.join(),
-                            configs.batchBytes(own),
+                            plan.configs().mergedBytesMax(),
                             configs.original(),
-                            plan.sealBytes());
+                            plan.configs().sealBytes());
                     Push push = new Push(
                             peers.mirror().name(),
                             0,

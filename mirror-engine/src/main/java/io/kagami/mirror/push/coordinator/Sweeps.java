@@ -1,5 +1,6 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.push.core.Push;
@@ -71,7 +72,7 @@ final class Sweeps {
             case MEASURING ->
                 requireInSync(topic)
                         .thenCompose(inSync -> configure(
-                                topic, configs -> configs.forSeal(push.target().sealBytes())))
+                                topic, peers.configs(topic)::forSeal))
                         .thenCompose(set -> change(topic, Stage.SEALING));
             // From here on the cleaner may run, which any later stage allows for.
             case SEALING ->
@@ -80,7 +81,7 @@ final class Sweeps {
                                 each -> each.fillers().proof() != null
                                         && each.confirmedOffset()
                                                 >= each.fillers().proof().sealedOffset())
-                        ? configure(topic, configs -> configs.forSweep(requireCompacted(topic)))
+                        ? configure(topic, configs -> requireCompacted(topic).forSweep(configs))
                                 .thenCompose(set -> change(topic, Stage.SWEEPING))
                         : pause();
             default -> pause();
@@ -93,22 +94,19 @@ final class Sweeps {
                         ? pause()
                         : peers.targetOf(topic)
                                 .thenCompose(found -> new TargetCleaner(peers)
-                                        .obstacle(found, topic.push().target().configs()))
-                                .thenAccept(obstacle -> obstacle.ifPresent(reason -> {
-                                    throw new Refused(Errors.INVALID_CONFIG.code(), reason);
+                                        .obstacle(peers.trial(found, topic.push().target().configs()), peers.configs(topic), topic.push().isAllPushed()))
+                                .thenAccept(obstacle -> obstacle.ifPresent(cause -> { throw new Refused(Errors.INVALID_CONFIG.code(), cause.reason());
                                 }))
                                 .thenCompose(possible -> requireInSync(topic))
                                 .thenCompose(inSync -> change(topic, Stage.MEASURING)));
     }
 
-    private DestinationConfigs requireCompacted(PushedTopic topic) {
-        DestinationConfigs local = peers.localConfigs(topic.name());
-        if (!TargetConfigs.toleratesSweep(local)) {
-            throw new Refused(
-                    Errors.INVALID_CONFIG.code(),
-                    "the topic is no longer compacted with min.compaction.lag.ms=0 on this cluster");
+    private PushConfigs requireCompacted(PushedTopic topic) {
+        PushConfigs configs = peers.configs(topic);
+        if (!PushConfigs.toleratesSweep(configs.last(), topic.push().isAllPushed())) {
+            throw new Refused(Errors.INVALID_CONFIG.code(), "the topic's compaction has changed on this cluster");
         }
-        return local;
+        return configs;
     }
 
     /** A follower that catches up would refuse a fetch that exceeds the small segments, and would not roll its own. */

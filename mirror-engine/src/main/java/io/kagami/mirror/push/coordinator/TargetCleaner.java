@@ -1,5 +1,6 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.push.core.PushConfigs;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.core.Feature;
@@ -18,27 +19,29 @@ record TargetCleaner(PushPeers peers) {
     private static final String ENABLED = "log.cleaner.enable";
     private static final String THREADS = "log.cleaner.threads";
 
+    /** The one reason that no operator can remove. */
+    static final Obstacle KAGAMI = new Obstacle("the target is a Kagami cluster");
+
+    record Obstacle(String reason) {}
+
     /**
      * Completes with the reason why it cannot.
      *
-     * @param original the topic's configs without those of a push
+     * @param pushedAll whether the target has no records of its own
      */
-    CompletableFuture<Optional<String>> obstacle(Topic topic, TargetConfigs original) {
-        DestinationConfigs local = peers.localConfigs(topic.name());
-        if (!TargetConfigs.toleratesSweep(local) || !original.toleratesSweep()) {
-            return completedFuture(
-                    Optional.of("the topic must be compacted on both clusters, with min.compaction.lag.ms=0"));
-        } else if (!peers.mirror().cluster().supports(Feature.FILLERS)) {
-            return completedFuture(Optional.of("not all nodes are upgraded"));
+    CompletableFuture<Optional<Obstacle>> obstacle(ConfigTrial trial, PushConfigs configs, boolean pushedAll) {
+        List<Integer> brokers = trial.topic().brokers();
+        if (!PushConfigs.toleratesSweep(configs.last(), pushedAll)) {
+            return completedFuture(Optional.of(new Obstacle("the topic must be compacted on both clusters, and the target's records with no longer min.compaction.lag.ms")));
+        } else if (!peers.mirror().cluster().supports(configs.last().compactionLagMs() > 0 ? Feature.FORMAT_11 : Feature.FILLERS)) {
+            return completedFuture(Optional.of(new Obstacle("not all nodes are upgraded")));
         }
-        return Tasks.all(topic.brokers().stream().map(this::ofBroker).toList())
-                .thenApply(all -> all.stream().flatMap(Optional::stream).findFirst())
-                .thenCompose(found -> found.isPresent()
-                        ? completedFuture(found)
-                        : ofProduct(topic.brokers().get(0)))
-                .thenCompose(found -> found.isPresent() || !topic.exists()
-                        ? completedFuture(found)
-                        : ofConfigs(topic, original, local));
+        return isKagami(brokers.get(0)).thenCompose(kagami -> kagami
+                ? completedFuture(Optional.of(KAGAMI))
+                : Tasks.all(brokers.stream().map(this::ofBroker).toList())
+                        .thenApply(all -> all.stream().flatMap(Optional::stream).findFirst())
+                        .thenCompose(found -> found.isPresent() ? completedFuture(found) : ofConfigs(trial, configs))
+                        .thenApply(found -> found.map(Obstacle::new)));
     }
 
     private CompletableFuture<Optional<String>> ofBroker(int broker) {
@@ -54,23 +57,24 @@ record TargetCleaner(PushPeers peers) {
     }
 
     /** A sweep relies on how Kafka rolls its segments and serves reads from followers. */
-    private CompletableFuture<Optional<String>> ofProduct(int broker) {
+    private CompletableFuture<Boolean> isKagami(int broker) {
         return peers.client().connect(broker).thenApply(connection -> {
             boolean kagami = connection
                     .version(PrivateApi.DESCRIBE_CLUSTER_MIRRORS.key())
                     .isPresent();
             connection.close();
-            return kagami ? Optional.of("the target is a Kagami cluster") : Optional.empty();
+            return kagami;
         });
     }
 
-    private CompletableFuture<Optional<String>> ofConfigs(
-            Topic topic, TargetConfigs original, DestinationConfigs local) {
-        Map<String, String> changes = original.forSweep(local);
-        changes.putAll(original.forSeal(TargetConfigs.sealBytes(local)));
-        return peers.topics()
-                .refusalOf(topic.name(), changes)
-                .thenApply(refusal ->
-                        refusal.map(reason -> "the target refuses " + TargetConfigs.describe(changes) + ": " + reason));
+    private static CompletableFuture<Optional<String>> ofConfigs(ConfigTrial trial, PushConfigs configs) {
+        TargetConfigs original = trial.template().configs();
+        return trial.messageBytes(configs).thenCompose(messageBytes -> {
+            Map<String, String> changes = configs.forSweep(original);
+            changes.putAll(configs.forSeal(original));
+            changes.putAll(PushConfigs.forMessages(original, messageBytes));
+            return trial.refusalOf(changes)
+                    .thenApply(refusal -> refusal.map(reason -> "the target refuses " + TargetConfigs.describe(changes) + ": " + reason));
+        });
     }
 }

@@ -146,16 +146,23 @@ public record TargetTopics(TargetClient client) {
                 .thenApply(result -> result.ok() ? ConfigEntry.values(result.value()) : Map.of());
     }
 
-    /** Validates overrides, and completes with the reason if the target would never accept them. */
-    CompletableFuture<Optional<String>> refusalOf(String topic, Map<String, String> overrides) {
-        return client.sendToAny(ConfigCalls.alter(ConfigCalls.TOPIC, topic, overrides, List.of(), true))
-                .thenApply(result -> {
-                    if (REFUSALS.contains(result.error())) {
-                        return Optional.of(Printable.text(result.reason()));
-                    }
-                    TargetClient.value(ApiKeys.INCREMENTAL_ALTER_CONFIGS, result);
-                    return Optional.empty();
-                });
+    /** Validates changes, and completes with the reason if the target would never accept them. */
+    CompletableFuture<Optional<String>> refusalOf(String topic, Map<String, String> changes) {
+        return send(topic, changes, true).thenApply(result -> refusal(ApiKeys.INCREMENTAL_ALTER_CONFIGS, result));
+    }
+
+    /** As above, for the creation of a topic. */
+    CompletableFuture<Optional<String>> refusalOf(Topic topic, int partitions, Template template) {
+        NewTopic wanted = new NewTopic(topic.name(), partitions, template.replicas(), template.configs().overrides());
+        return client.send(topic.controller(), TopicCalls.create(wanted, true, TIMEOUT_MS)).thenApply(result -> refusal(ApiKeys.CREATE_TOPICS, result));
+    }
+
+    private static Optional<String> refusal(ApiKeys api, Result<?> result) {
+        if (REFUSALS.contains(result.error())) {
+            return Optional.of(Printable.text(result.reason()));
+        }
+        TargetClient.value(api, result);
+        return Optional.empty();
     }
 
     /** As this broker knows them. */
@@ -178,13 +185,15 @@ public record TargetTopics(TargetClient client) {
         if (changes.isEmpty()) {
             return completedFuture(null);
         }
+        return send(topic, changes, validateOnly)
+                .thenApply(result -> TargetClient.value(ApiKeys.INCREMENTAL_ALTER_CONFIGS, result, AclOperation.ALTER_CONFIGS, topic));
+    }
+
+    private CompletableFuture<Result<Void>> send(String topic, Map<String, String> changes, boolean validateOnly) {
         Map<String, String> set = new LinkedHashMap<>(changes);
         set.values().removeIf(Objects::isNull);
-        List<String> delete =
-                changes.keySet().stream().filter(key -> !set.containsKey(key)).toList();
-        return client.sendToAny(ConfigCalls.alter(ConfigCalls.TOPIC, topic, set, delete, validateOnly))
-                .thenApply(result -> TargetClient.value(
-                        ApiKeys.INCREMENTAL_ALTER_CONFIGS, result, AclOperation.ALTER_CONFIGS, topic));
+        List<String> delete = changes.keySet().stream().filter(key -> !set.containsKey(key)).toList();
+        return client.sendToAny(ConfigCalls.alter(ConfigCalls.TOPIC, topic, set, delete, validateOnly));
     }
 
     /** Validates a creation with the target's defaults. Empty if the topic exists, which the target checks after the ACLs. */

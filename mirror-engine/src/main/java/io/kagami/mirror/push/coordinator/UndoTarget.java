@@ -1,5 +1,8 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.push.core.ConfigChanges;
+import io.kagami.mirror.push.core.FinalConfigs;
+import io.kagami.mirror.push.core.PushConfigs;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
@@ -77,7 +80,7 @@ public final class UndoTarget {
     public CompletableFuture<PushCost> check(LocalTopic local, State state) {
         DestinationConfigs own = peers.localConfigs(local.name());
         TargetConfigs configs = state.configs();
-        List<String> conflicts = conflicts(configs.shorterRetention(own));
+        List<String> conflicts = conflicts(new FinalConfigs(configs, own, false).shorterRetention());
         if (state.topic().exists() && state.topic().id().equals(Uuid.ZERO_UUID)) {
             throw new Halt(StatusCode.PUSH_UNSUPPORTED.of("the topic has no ID; raise inter.broker.protocol.version"));
         }
@@ -100,20 +103,23 @@ public final class UndoTarget {
                 .thenAccept(UndoTarget::refuse)
                 .thenCompose(allowed -> groups.otherTypes())
                 .thenAccept(UndoTarget::refuse)
-                .thenCompose(accepted -> state.topic().exists()
-                        ? peers.topics().alter(local.name(), changes(local, state), true)
-                        : completedFuture(null))
-                .thenCompose(valid -> new TargetCleaner(peers)
-                        .obstacle(state.topic(), state.topic().exists() ? configs : configs.forNewTopic(own)))
-                .thenCompose(noFillers -> peers.flow()
-                        .each(peers.mirror().partitionsOf(local), PushPeers.PARTITIONS_AT_ONCE, id -> peers.atLeader(
-                                        id, leader -> leader.estimate(id, retention(configs, own), noFillers.isEmpty()))
-                                .thenApply(cost -> {
-                                    configs.sizeLimit(own)
-                                            .ifPresent(limit -> refuse(cost.excess(id.partition(), limit)));
-                                    return cost;
-                                })))
-                .thenApply(costs -> costs.stream().reduce(PushCost.NONE, PushCost::plus));
+                .thenCompose(accepted -> checkPush(local, state));
+    }
+
+    private CompletableFuture<PushCost> checkPush(LocalTopic local, State state) {
+        DestinationConfigs own = peers.localConfigs(local.name());
+        Topic topic = state.topic();
+        TargetConfigs configs = topic.exists() ? state.configs() : new FinalConfigs(state.configs(), own, false).forNewTopic();
+        FinalConfigs last = new FinalConfigs(configs, own, false);
+        ConfigTrial trial = new ConfigTrial(peers.topics(), topic, local.partitions(), new TargetTopics.Template(topic.exists() ? topic.replicas() : -1, configs));
+        Map<String, String> retention = retention(state.configs(), own);
+        PushConfigs sweeping = new PushConfigs(last, PushConfigs.sealBytes(last));
+        return new TargetCleaner(peers).obstacle(trial, sweeping, !topic.exists()).thenCompose(noFillers -> trial.run(noFillers.isEmpty() ? sweeping : new PushConfigs(last, 0))
+                .thenCompose(passed -> peers.outlooks(local, id -> 0, retention, noFillers.isEmpty() ? last.compactionLagMs() : -1))
+                .thenAccept(outlooks -> refuse(HandoverRetention.excess(outlooks, last.sizeLimit())))
+                .thenCompose(fits -> peers.flow().each(peers.mirror().partitionsOf(local), PushPeers.PARTITIONS_AT_ONCE, id -> peers.atLeader(
+                        id, leader -> leader.estimate(id, retention, noFillers.isEmpty()))))
+                .thenApply(costs -> costs.stream().reduce(PushCost.NONE, PushCost::plus)));
     }
 
     private static void refuse(Optional<Notice> cause) {
@@ -124,10 +130,8 @@ public final class UndoTarget {
 
     /** The configs that the handover would change on the source. A null value removes an override. */
     public Map<String, String> changes(LocalTopic local, State state) {
-        return state.configs()
-                .afterHandover(
-                        new TargetConfigs.Baseline(state.configs().original(), List.of()),
-                        peers.localConfigs(local.name()));
+        FinalConfigs last = new FinalConfigs(state.configs().original(), peers.localConfigs(local.name()), false);
+        return new ConfigChanges(new PushConfigs(last, 0), List.of()).afterHandover(state.configs());
     }
 
     /** Whether this cluster retains more than the source will. */
@@ -137,7 +141,7 @@ public final class UndoTarget {
 
     /** The limits of the source's own retention, if this cluster keeps a longer history. See {@link PushCalls.Target#retention}. */
     static Map<String, String> retention(TargetConfigs target, DestinationConfigs own) {
-        List<String> shorter = target.shorterRetention(own);
+        List<String> shorter = new FinalConfigs(target, own, false).shorterRetention();
         if (!RetentionRules.hasOwnRetention(own) || Collections.disjoint(shorter, RETENTION)) {
             return Map.of();
         }

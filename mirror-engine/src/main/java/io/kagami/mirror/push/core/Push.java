@@ -1,5 +1,6 @@
 package io.kagami.mirror.push.core;
 
+import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.Remedy;
@@ -100,8 +101,14 @@ public record Push(
         return new Push(mirror, 0, 0, Stage.OFF, false, none, List.of());
     }
 
-    public TargetConfigs.Baseline configBaseline() {
-        return new TargetConfigs.Baseline(target.configs(), memory.carriedOver(), target.sealBytes());
+    /** @param relayed see {@link FinalConfigs} */
+    public PushConfigs configs(DestinationConfigs local, boolean relayed) {
+        return new PushConfigs(new FinalConfigs(target.configs(), local, relayed), target.sealBytes());
+    }
+
+    /** Whether the target has no records of its own. */
+    public boolean isAllPushed() {
+        return partitions.stream().allMatch(PushProgress::isAllPushed);
     }
 
     public boolean isActive() {

@@ -19,8 +19,7 @@ public record PushProgress(
         long confirmedOffset,
         int generation,
         int owner,
-        Notice failure,
-        Fillers fillers) {
+        Notice failure, Fillers fillers, Traces traces) {
     public static final int NO_OWNER = -1;
 
     /** Of a partition that is empty on the target. */
@@ -48,9 +47,10 @@ public record PushProgress(
      */
     public record Compaction(long leastOffset, long mostOffset, long lastOffset) {}
 
-    /** A node of an earlier format sends no fillers. */
+    /** A node of an earlier format sends no fillers or traces. */
     public PushProgress {
         fillers = Objects.requireNonNullElse(fillers, Fillers.NONE);
+ traces = Objects.requireNonNullElse(traces, Traces.NONE);
     }
 
     public PushProgress(
@@ -61,26 +61,34 @@ public record PushProgress(
             int generation,
             int owner,
             Notice failure) {
-        this(origin, compaction, verifiedOffset, confirmedOffset, generation, owner, failure, Fillers.NONE);
+        this(origin, compaction, verifiedOffset, confirmedOffset, generation, owner, failure, Fillers.NONE, Traces.NONE);
     }
 
     public PushProgress with(Fillers changed) {
         return new PushProgress(
-                origin, compaction, verifiedOffset, confirmedOffset, generation, owner, failure, changed);
+                origin, compaction, verifiedOffset, confirmedOffset, generation, owner, failure, changed, traces); }
+
+    public PushProgress with(Traces changed) {
+        return new PushProgress(origin, compaction, verifiedOffset, confirmedOffset, generation, owner, failure, fillers, changed);
+    }
+
+    /** Whether pushes have written all that the target has, so that none of it is the target's own. */
+    public boolean isAllPushed() {
+        return origin.startOffset() == 0 || traces.continued();
     }
 
     public PushProgress at(long verified, long confirmed) {
-        return new PushProgress(origin, compaction, verified, confirmed, generation, owner, failure, fillers);
+        return new PushProgress(origin, compaction, verified, confirmed, generation, owner, failure, fillers, traces);
     }
 
     public PushProgress ownedBy(int newGeneration, int newOwner) {
         return new PushProgress(
-                origin, compaction, verifiedOffset, confirmedOffset, newGeneration, newOwner, failure, fillers);
+                origin, compaction, verifiedOffset, confirmedOffset, newGeneration, newOwner, failure, fillers, traces);
     }
 
     /** @param cause null clears the failure */
     public PushProgress failed(Notice cause) {
-        return new PushProgress(origin, compaction, verifiedOffset, confirmedOffset, generation, owner, cause, fillers);
+        return new PushProgress(origin, compaction, verifiedOffset, confirmedOffset, generation, owner, cause, fillers, traces);
     }
 
     public PushProgress pushedFrom(long compactedOffset) {
@@ -88,13 +96,17 @@ public record PushProgress(
                 Math.min(compaction.leastOffset(), compactedOffset),
                 Math.max(compaction.mostOffset(), compactedOffset),
                 compactedOffset);
-        return new PushProgress(origin, range, verifiedOffset, confirmedOffset, generation, owner, failure, fillers);
+        return new PushProgress(origin, range, verifiedOffset, confirmedOffset, generation, owner, failure, fillers, traces);
     }
 
+    /** The markers below the offset go with the records, and are taken to be evenly spread. */
     public PushProgress filledTo(long offset) {
-        Origin raised = new Origin(origin.commonOffset(), origin.startOffset(), Math.max(origin.fillOffset(), offset));
+        if (offset <= origin.fillOffset()) {
+            return this;
+        }
+        double kept = offset >= confirmedOffset ? 0 : (double) (confirmedOffset - offset) / (confirmedOffset - origin.fillOffset());
         return new PushProgress(
-                raised, compaction, verifiedOffset, confirmedOffset, generation, owner, failure, fillers);
+                new Origin(origin.commonOffset(), origin.startOffset(), offset), compaction, verifiedOffset, confirmedOffset, generation, owner, failure, fillers, traces.scaled(kept));
     }
 
     /** The target has lost the offsets from this one on. */
@@ -108,7 +120,6 @@ public record PushProgress(
                 Math.min(confirmedOffset, offset),
                 generation,
                 owner,
-                failure,
-                fillers);
+                failure, fillers, traces);
     }
 }

@@ -16,7 +16,7 @@ import org.apache.kafka.common.Uuid;
  *
  * @param recreation null unless the target's topic may have been deleted, and the push of its successor has not begun
  * @param offsets of the target's groups, or null if they are not known
- * @param carriedOver this cluster's configs that handovers may have set on the target, as {@code key=value}
+ * @param carriedOver the configs that the push or its handovers may have set on the target, apart from the constant ones, as {@code key=value}
  */
 public record TargetMemory(Recreation recreation, Map<GroupPartition, SeenOffset> offsets, List<String> carriedOver) {
     public static final TargetMemory NONE = new TargetMemory(null, null, List.of());

@@ -1,5 +1,6 @@
 package io.kagami.mirror.push.leader;
 
+import io.kagami.mirror.push.core.Traces;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
@@ -38,7 +39,10 @@ final class ChunkEncoder {
     /** A partition with many holes is slow, and must not keep the window from the others. */
     private static final int REQUESTS_MAX = 32;
 
-    private static final int UNIFORM_RECORDS_MAX = 100_000;
+    private static final int PROBE_BYTES = 4 << 10;
+ private static final long NO_TIMESTAMP = -1;
+
+ private static final int UNIFORM_RECORDS_MAX = 100_000;
 
     /** A shorter gap shares the batch of its neighbors, and so their codec. */
     private static final int LONG_GAP_OFFSETS = 10_000;
@@ -54,7 +58,7 @@ final class ChunkEncoder {
      * @param slab the direct buffer that holds the batches, or null
      * @param partial whether it ends before the batches that were read
      */
-    record Chunk(List<Write> writes, ByteBuffer slab, boolean partial) {
+ record Chunk(List<Write> writes, ByteBuffer slab, boolean partial, Traces traces) {
         long endOffset() {
             return writes.get(writes.size() - 1).endOffset();
         }
@@ -64,8 +68,8 @@ final class ChunkEncoder {
         }
     }
 
-    /** Batches of equal records. Their timestamp 0 keeps them out of searches by time, and makes the first real record roll their segment. */
-    private final class Uniform {
+    /** Batches of equal records. */
+private final class Uniform {
         private final ByteBuffer content;
         private ByteBuffer last;
 
@@ -74,10 +78,10 @@ final class ChunkEncoder {
         }
 
         /** One for the first of so many offsets. It is valid until the next call. */
-        ByteBuffer batch(long offsets, int bytesMax) {
+        ByteBuffer batch(long offsets, int bytesMax, long timestamp) {
             int count = (int) Math.min(Math.min(UNIFORM_RECORDS_MAX, Math.max(1, bytesMax / 2)), offsets);
-            if (last == null || BatchHeader.recordCount(last, 0) != count) {
-                IntStream.range(0, count).forEach(record -> merged.append(0, content));
+            if (last == null || BatchHeader.recordCount(last, 0) != count || BatchHeader.maxTimestamp(last, 0) != timestamp) {
+                IntStream.range(0, count).forEach(record -> merged.append(timestamp, content));
                 last = merged.build(Codec.ZSTD);
             }
             return last;
@@ -99,7 +103,10 @@ final class ChunkEncoder {
     private boolean fills;
 
     private int mergedFillers;
-    private int batchBytes;
+    private Batching batching;
+
+ /** Of the fillers that have no neighbor in their batch. */
+ private long fillerTimestamp;
 
     /** The end of the writes, without the records in {@link #merged}. */
     private long offset;
@@ -111,43 +118,49 @@ final class ChunkEncoder {
         this.slabs = slabs;
     }
 
+    /**
+     * The timestamp for empty records before this offset. With 0, they stay out of searches by time, and the first real record rolls their segment.
+     * But Kafka dates a segment by its file only if none of its records has a timestamp, so they have none unless the real ones do.
+     */
+    static long emptyTimestamp(LeaderLog log, long offset) {
+        long from = Math.max(offset, log.view().startOffset());
+        return emptyTimestamp(from < log.lastStableOffset() ? Batches.read(log, from, PROBE_BYTES, ByteBuffer::allocate).all() : List.of());
+    }
+
+    private static long emptyTimestamp(List<Batches.Batch> next) {
+        return next.stream().filter(batch -> !batch.view().control()).mapToLong(batch -> batch.view().maxTimestamp() < 0 ? NO_TIMESTAMP : 0).min().orElse(next.isEmpty() ? NO_TIMESTAMP : 0);
+    }
+
     /** The next of the offsets below the log start. */
-    Chunk advance(long from, long to, int bytesMax) {
-        ByteBuffer batch = leading.batch(to - from, bytesMax);
+    Chunk advance(long from, long to, int bytesMax, long timestamp) {
+        ByteBuffer batch = leading.batch(to - from, bytesMax, timestamp);
         slab = null;
         return new Chunk(
-                List.of(new Write(Write.Kind.LEADING, from, BatchHeader.recordCount(batch, 0), copy(batch), 0)),
-                null,
-                false);
+                List.of(new Write(Write.Kind.LEADING, from, BatchHeader.recordCount(batch, 0), copy(batch), 0)), null, false, Traces.NONE);
     }
 
     /** @param from below the last stable offset and the limit of the filling */
-    Chunk read(LeaderLog log, long from, int readBytes, int bytesMax, Filling filling) {
+    Chunk read(LeaderLog log, long from, int readBytes, Batching limits, Filling filling) {
         if (from < log.view().startOffset()) {
-            return new Chunk(
-                    List.of(Write.markers(
-                            Write.Kind.DELETED,
-                            from,
-                            Math.min(filling.limit(), log.view().startOffset()))),
-                    null,
-                    false);
+            Write markers = Write.markers(Write.Kind.DELETED, from, Math.min(filling.limit(), log.view().startOffset()));
+            return new Chunk(List.of(markers), null, false, TraceEstimate.of(new Batches(List.of(), markers.endOffset()), from, markers.endOffset(), markers.count()));
         }
-        return encode(Batches.read(log, from, readBytes, this::input), from, bytesMax, filling);
+        return encode(Batches.read(log, from, readBytes, this::input), from, limits, filling);
     }
 
-    /** @param bytesMax of a merged batch */
-    Chunk encode(Batches batches, long from, int bytesMax, Filling filling) {
+    Chunk encode(Batches batches, long from, Batching limits, Filling filling) {
         writes.clear();
         offset = from;
         requests = 0;
-        batchBytes = bytesMax;
+        batching = limits;
+        fillerTimestamp = emptyTimestamp(batches.all());
         slab = null;
         try {
             Filling.Choice choice = filling.choose(batches, from);
             end = choice.endOffset();
             fills = choice.means() == Filling.Means.FILLERS;
             if (choice.means() == Filling.Means.PADDING) {
-                merged.append(0, FillerRecords.padded(filling.sealBytes()));
+                merged.append(fillerTimestamp, FillerRecords.padded(filling.sealBytes()));
                 writes.add(new Write(Write.Kind.PADDING, offset++, 1, copy(merged.build(Codec.NONE)), 1));
             } else if (choice.means() != Filling.Means.BEGIN) {
                 addAll(batches);
@@ -155,7 +168,8 @@ final class ChunkEncoder {
         } catch (MalformedRecords e) {
             throw new Halt(StatusCode.PUSH_UNREADABLE.of(offset, e.getMessage()));
         }
-        return new Chunk(List.copyOf(writes), slab, offset < end);
+        long markers = writes.stream().filter(Write::isMarkers).mapToLong(Write::count).sum();
+        return new Chunk(List.copyOf(writes), slab, offset < end, TraceEstimate.of(batches, from, offset, markers));
     }
 
     private void addAll(Batches batches) {
@@ -168,11 +182,14 @@ final class ChunkEncoder {
         slab = sizeOf(visible) < SLAB_BYTES_MIN ? null : slabs.get().clear();
         try (Decompression decompression = new Decompression()) {
             int first = 0;
-            for (int next = 1; next <= visible.size() && requests < REQUESTS_MAX; next++) {
-                if (next == visible.size() || !continues(visible.get(next - 1), visible.get(next))) {
-                    addRun(visible.subList(first, next), decompression);
-                    first = next;
-                }
+long records = 0;
+for (int next = 1; next <= visible.size() && requests < REQUESTS_MAX; next++) {
+records += Batching.records(visible.get(next - 1));
+if (next == visible.size() || !continues(visible.get(next - 1), visible.get(next)) || !batching.joins(visible.get(first), records, visible.get(next))) {
+addRun(visible.subList(first, next), decompression);
+first = next;
+records = 0;
+}
             }
         }
         skipTo(end);
@@ -206,7 +223,7 @@ final class ChunkEncoder {
         boolean merges = codec == Codec.NONE
                 ? run.size() > 1
                 : run.size() > PushWriter.IN_FLIGHT_MAX && sizeOf(run) / run.size() < recompressedBytes;
-        if (!merges && !fills && run.stream().allMatch(this::isPlain)) {
+        if (!merges && run.stream().allMatch(this::isPlain) && (!fills || isDense(run))) {
             for (BatchView batch : run) {
                 if (skipTo(batch.baseOffset())) {
                     add(batch.bytes());
@@ -216,7 +233,7 @@ final class ChunkEncoder {
         }
         for (BatchView batch : run) {
             Optional<RecordCursor> small = Decompression.openIfSmall(batch);
-            if (small.isEmpty() && isPlain(batch) && batch.sizeInBytes() <= batchBytes) {
+            if (small.isEmpty() && isPlain(batch)) {
                 endBatch(codec);
                 if (!skipTo(batch.baseOffset())) {
                     return;
@@ -231,7 +248,7 @@ final class ChunkEncoder {
                         return;
                     }
                     if (record.offset() > offset + merged.count()
-                            || merged.sizeWith(record.contentBytes()) > batchBytes) {
+                            || merged.sizeWith(record.contentBytes()) > batching.mergedBytes()) {
                         endBatch(codec);
                         if (!skipTo(record.offset())) {
                             return;
@@ -247,11 +264,16 @@ final class ChunkEncoder {
         endBatch(codec);
     }
 
+    /** Whether the run needs no filler. */
+    private boolean isDense(List<BatchView> run) {
+        return run.stream().mapToLong(Batching::records).sum() == run.get(run.size() - 1).lastOffset() + 1 - offset;
+    }
+
     /** Fills a short gap before the record. Returns false if the chunk is full. */
     private boolean mergeFillers(RecordCursor next, Codec codec) {
         long gap = next.offset() - offset - merged.count();
         for (long left = gap < LONG_GAP_OFFSETS ? gap : 0; left > 0; left--) {
-            if (merged.sizeWith(FillerRecords.CONTENT.remaining()) > batchBytes) {
+            if (merged.sizeWith(FillerRecords.CONTENT.remaining()) > batching.mergedBytes()) {
                 endBatch(codec);
                 if (requests >= REQUESTS_MAX) {
                     return false;
@@ -269,7 +291,7 @@ final class ChunkEncoder {
         return LazyRecords.hasNoGaps(batch)
                 && batch.baseOffset() >= offset
                 && batch.lastOffset() < end
-                && !batch.logAppendTime()
+                && batch.sizeInBytes() <= batching.wholeBytes() && !batch.logAppendTime()
                 && BatchHeader.deleteHorizonMs(bytes, 0) < 0;
     }
 
@@ -300,7 +322,7 @@ final class ChunkEncoder {
     /** Fills the offsets below this one. Returns false if the chunk is full, after which nothing more is added. */
     private boolean skipTo(long next) {
         while (fills && next > offset && requests < REQUESTS_MAX) {
-            ByteBuffer batch = fillers.batch(next - offset, batchBytes);
+            ByteBuffer batch = fillers.batch(next - offset, batching.mergedBytes(), fillerTimestamp);
             mergedFillers = BatchHeader.recordCount(batch, 0);
             add(batch);
         }

@@ -37,4 +37,9 @@ final class FillerRecords {
     static boolean isFiller(RecordCursor record) {
         return record.contentStartsWith(PREFIX);
     }
+
+
+    static boolean isPadded(RecordCursor filler) {
+        return filler.contentBytes() > CONTENT.remaining();
+    }
 }

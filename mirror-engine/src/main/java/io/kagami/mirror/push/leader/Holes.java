@@ -1,5 +1,7 @@
 package io.kagami.mirror.push.leader;
 
+import java.util.List;
+import java.util.function.Predicate;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.status.PushCost;
@@ -50,18 +52,55 @@ record Holes(long count, long runs, long gaps, long gapRuns) {
 
     /** The last offset of the range that has no visible record, or -1. */
     static long last(Batches batches, long from, long to) {
+        return lastUncovered(batches, from, to, LogCursor::isRecord);
+    }
+
+    /** The last offset of the range that no record, marker or aborted batch has, or -1. */
+    static long lastGap(Batches batches, long from, long to) {
+        long end = Math.min(to, batches.nextOffset());
+        for (int index = batches.all().size() - 1; index >= 0 && end > from; index--) {
+            Batches.Batch batch = batches.all().get(index);
+            long start = Math.max(from, index == 0 ? from : batches.all().get(index - 1).view().lastOffset() + 1);
+            Batches one = new Batches(List.of(batch), end);
+            boolean dense = LazyRecords.hasNoGaps(batch.view()) && batch.view().baseOffset() <= start && batch.view().lastOffset() + 1 >= end;
+ long gap = start < end && !dense ? lastUncovered(one, start, end, cursor -> true) : -1;
+            if (gap >= 0) {
+                return gap;
+            }
+            end = Math.min(end, start);
+        }
+        return batches.all().isEmpty() && end > from ? end - 1 : -1;
+    }
+
+    private static long lastUncovered(Batches batches, long from, long to, Predicate<LogCursor> covers) {
         long last = -1;
         long expected = from;
         try (Decompression decompression = new Decompression()) {
-            for (LogCursor cursor = new LogCursor(decompression, offset -> batches, from, to);
-                    cursor.offset() < to;
-                    cursor.next()) {
-                if (cursor.isRecord()) {
+            for (LogCursor cursor = new LogCursor(decompression, offset -> batches, from, to); cursor.offset() < to; cursor.next()) {
+                if (covers.test(cursor)) {
                     last = cursor.offset() > expected ? cursor.offset() - 1 : last;
-                    expected = cursor.offset() + 1;
+                    expected = cursor.lastOffset() + 1;
                 }
             }
         }
         return expected < to ? to - 1 : last;
+    }
+
+    /** Counts the offsets without a visible record from this one on, by the records themselves. It does not tell the gaps apart. */
+    static Holes exact(Batches batches, long from) {
+        long count = 0;
+        long runs = 0;
+        long expected = from;
+        long to = batches.nextOffset();
+        try (Decompression decompression = new Decompression()) {
+            for (LogCursor cursor = new LogCursor(decompression, offset -> batches, from, to); cursor.offset() < to; cursor.next()) {
+                if (cursor.isRecord()) {
+                    count += cursor.offset() - expected;
+                    runs += cursor.offset() > expected ? 1 : 0;
+                    expected = cursor.offset() + 1;
+                }
+            }
+        }
+        return new Holes(count + to - expected, runs + (expected < to ? 1 : 0), 0, 0);
     }
 }

@@ -1,5 +1,7 @@
 package io.kagami.mirror.push.leader;
 
+import io.kagami.mirror.push.core.PushConfigs;
+import io.kagami.mirror.push.core.Traces;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
@@ -41,6 +43,9 @@ final class PartitionPush {
     private static final long RETRY_MAX_MS = 5_000;
     private static final long COMPARE_MS = 10_000;
 
+ /** A crash forgets at most so many bytes of markers. */
+ private static final long UNSTORED_BYTES_MAX = 16 << 10;
+
     private final PushContext context;
     private final MirrorExecutor loop;
     private final MirrorPartition id;
@@ -57,6 +62,7 @@ final class PartitionPush {
 
     private long confirmed;
     private long compared;
+ private Traces traces;
 
     /** Until when a write of the previous leader can land, unless that has released the partition. */
     private long inheritedFenceMs;
@@ -101,6 +107,7 @@ final class PartitionPush {
         this.drops = new BufferDrops(context.mirror(), id);
         this.confirmed = store.stored().confirmedOffset();
         this.compared = store.stored().verifiedOffset();
+ this.traces = store.stored().traces();
         this.inheritedFenceMs = loop.elapsedMs() + PushProgress.FENCE_MS;
     }
 
@@ -114,6 +121,10 @@ final class PartitionPush {
 
     Push.Target target() {
         return push.target();
+    }
+
+    PushConfigs configs() {
+        return context.configs(id.topic(), push);
     }
 
     /** Whether this is still the push and the leadership of the current metadata. */
@@ -162,14 +173,14 @@ final class PartitionPush {
             writer.stop(null);
         } else if (writer != null) {
             compareOn();
-            if (sweep.needsCheckpoint(confirmed) || (store.stored().verifiedOffset() < compared && isComplete())) {
+            if (sweep.needsCheckpoint(confirmed) || hasNewTraces() || (isComplete() && !progress().equals(store.stored()))) {
                 checkpoint();
             }
             if (push.hasFillers() && writer.isIdle() && loop.elapsedMs() >= retryAtMs) {
                 sweep.advance(confirmed, compared).ifPresent(this::then);
             }
-            writer.pump();
-        } else if (roundIndex < 0 && !store.isBusy() && loop.elapsedMs() >= retryAtMs) {
+            lookAhead();
+ writer.pump(); } else if (roundIndex < 0 && !store.isBusy() && loop.elapsedMs() >= retryAtMs) {
             if (failure != null && !retired) {
                 then(store.fail(progress().failed(failure), fencedForMs() > 0).thenRun(() -> failure = null));
             } else if (fencedForMs() == 0 && writes) {
@@ -180,19 +191,27 @@ final class PartitionPush {
         }
     }
 
+    /** Searches the log for the last gap, while the partition has fillers. */
+    void lookAhead() {
+        if (writer != null && loop.elapsedMs() >= retryAtMs) {
+            sweep.lookAhead(confirmed).ifPresent(this::then);
+        }
+    }
+
     private long fencedForMs() {
         long untilMs = Math.max(fenceMs, inheritedFenceMs);
         return untilMs > loop.elapsedMs() ? untilMs - loop.elapsedMs() : 0;
     }
 
     private PushProgress progress() {
-        return store.stored().at(compared, confirmed).truncatedTo(confirmed);
+        return store.stored().at(compared, confirmed).truncatedTo(confirmed).with(traces);
     }
 
     private void round() {
         Push began = push;
         long number = ++rounds;
         roundIndex = push.index();
+ context.shares().refresh(id.topic());
         then(Flow.attempt(() -> {
                     LeaderLog local = context.log(id);
                     PushWriter.Checked checked = PushWriter.Checked.of(local);
@@ -240,7 +259,10 @@ final class PartitionPush {
                         .with(sweep.fillers())
                         .filledTo(raised.origin().fillOffset())
                         .pushedFrom(context.log(id).compactedOffset())))
-                .thenCompose(this::deleteFilled)
+                .thenCompose(claim -> {
+ traces = claim.traces();
+ return deleteFilled(claim);
+ })
                 .thenCompose(claim -> check.read().thenCompose(log -> {
                     if (log.endOffset() != confirmed) {
                         throw TargetCheck.notYet("the target's end offset is still moving");
@@ -332,6 +354,25 @@ final class PartitionPush {
                 || !store.stored().fillers().isSettled()) {
             loop.post(this::advance);
         }
+    }
+
+    void onTraces(Traces added) {
+        if (context.storesTraces() && !added.equals(Traces.NONE)) {
+            traces = traces.plus(added);
+            if (hasNewTraces()) {
+                loop.post(this::advance);
+            }
+        }
+    }
+
+    /** Whether they should not wait for the next regular checkpoint. */
+    private boolean hasNewTraces() {
+        Traces stored = store.stored().traces();
+        return !traces.scaled(0).equals(stored.scaled(0)) || traces.surplusBytes() - stored.surplusBytes() > UNSTORED_BYTES_MAX;
+    }
+
+    void onThrottled(long delayMs) {
+        lag.onThrottled(delayMs);
     }
 
     /** The batches behind the first collision are not appended either. */
@@ -459,7 +500,7 @@ final class PartitionPush {
     }
 
     PushStatus status() {
-        boolean complete = isComplete() && store.stored().verifiedOffset() == compared;
+        boolean complete = isComplete() && store.stored().verifiedOffset() == compared && store.stored().traces().equals(traces);
         Optional<LeaderLog> log = context.mirror().pushes().log(id);
         List<Notice> notes = new ArrayList<>();
         if (state() == PushState.CHECKING && fencedForMs() > 0) {

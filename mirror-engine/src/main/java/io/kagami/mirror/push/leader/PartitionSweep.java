@@ -1,5 +1,8 @@
 package io.kagami.mirror.push.leader;
 
+import io.kagami.mirror.push.core.FinalConfigs;
+import io.kagami.mirror.push.core.PushConfigs;
+import java.util.function.Function;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.loop.Halt;
@@ -42,6 +45,7 @@ final class PartitionSweep {
     private final BooleanSupplier current;
 
     private final long beganAtMs;
+ private final CleanedRange range;
 
     /** By broker, the offset up to which its replica has no filler. */
     private final Map<Integer, Long> cleaned = new HashMap<>();
@@ -49,7 +53,7 @@ final class PartitionSweep {
     /** What the next checkpoint stores, or null. */
     private Fillers next;
 
-    /** The partition is ready for a sweep when it has pushed and compared what was there at one moment. */
+    /** A partition without fillers is ready for a sweep when it has pushed and compared what was there at one moment. */
     private long goal = Long.MAX_VALUE;
 
     private int awaitedBroker;
@@ -78,6 +82,7 @@ final class PartitionSweep {
 
         this.beganAtMs = context.flow().loop().elapsedMs();
         this.awaitedBroker = target.leader();
+        this.range = new CleanedRange(context, id, this::isPadded, context.configs(id.topic(), push).last().compactionLagMs());
     }
 
     private Fillers stored() {
@@ -104,30 +109,64 @@ final class PartitionSweep {
         return push.stage().isSweep();
     }
 
-    /** A partition with fillers keeps its last offset back, so that a sweep has something to roll the target's segment with. */
+    /** A partition with fillers stops behind its last gap, and a sweep rolls the target's segment with the next offset. */
     long limit(LeaderLog log) {
         Proof proof = stored().proof();
         if (push.stage() == Push.Stage.SEALING && proof != null) {
             return Math.min(log.pushableOffset(), proof.sealedOffset());
+        } else if (isFrozen() || !fillers().equals(stored())) {
+            return 0;
         }
-        return isFrozen() || !fillers().equals(stored()) ? 0 : log.pushableOffset() - (stored().pending() ? 1 : 0);
+        return stored().pending()
+                ? Math.min(log.pushableOffset() - 1, range.filling(push.target().sealBytes()).limit())
+                : log.pushableOffset();
     }
 
-    Filling filling(LeaderLog log, boolean owesPadding) {
-        boolean permitted = push.stage() == Push.Stage.PUSHING
-                && push.target().sealBytes() > 0
-                && (stored().pending()
-                        || TargetConfigs.toleratesSweep(context.mirror()
-                                .destinationConfigs(
-                                        context.mirror().cluster().configs().overrides(id.topic()))));
-        return permitted
-                ? new Filling(
-                        limit(log),
-                        push.target().sealBytes(),
-                        stored().pending(),
-                        owesPadding,
-                        Math.max(log.highWatermark(), sourceEnd(log)))
-                : Filling.markersBelow(limit(log));
+    /**
+     * The result blocks on the disk.
+     *
+     * @param marked whether the target has markers, whose time would keep a cleaner with a compaction lag from the fillers behind them
+     */
+    Function<LeaderLog, Filling> filling(LeaderLog log, boolean marked) {
+        int sealBytes = push.stage() == Push.Stage.PUSHING ? push.target().sealBytes() : 0;
+        Filling markers = Filling.markersBelow(limit(log));
+        if (sealBytes == 0) {
+            return now -> markers;
+        } else if (stored().pending()) {
+            Filling fillers = range.filling(sealBytes);
+            return now -> new Filling(markers.limit(), fillers.sealBytes(), fillers.begun(), fillers.gapOffset());
+        }
+        FinalConfigs last = context.configs(id.topic(), push).last();
+        long lagMs = last.compactionLagMs();
+        long nowMs = context.flow().loop().nowMs();
+        return !PushConfigs.toleratesSweep(last, push.isAllPushed()) || (lagMs > 0 && marked)
+                ? now -> markers
+                : now -> new Filling(markers.limit(), sealBytes, false, Math.min(markers.limit() - 1, CleanedRange.cleanableOffset(now, lagMs, nowMs)));
+    }
+
+    /** Starts the next step of the search for the last gap, if one is due. */
+    Optional<CompletableFuture<Void>> lookAhead(long confirmed) {
+        if (push.stage() != Push.Stage.PUSHING || !stored().pending()) {
+            return Optional.empty();
+        }
+        return context.mirror().pushes().log(id).flatMap(log -> range.advance(log, confirmed, sourceEnd(log) < 0 ? -1 : horizon(log)))
+                .map(step -> step.exceptionally(failure -> {
+                    if (current.getAsBoolean()) {
+                        throw new CompletionException(Causes.of(failure));
+                    }
+                    return null;
+                }));
+    }
+
+    /** An earlier round may have padded the last filler, or have left none. */
+    private CompletableFuture<Boolean> isPadded() {
+        Range unswept = new Range(Math.max(target.startOffset(), stored().sweptOffset()), target.endOffset());
+        return digest(unswept).thenApply(digest -> digest.lastFiller() < 0 || digest.padded());
+    }
+
+    /** The end of the offsets that are known to come. */
+    private long horizon(LeaderLog log) {
+        return Math.max(log.highWatermark(), sourceEnd(log));
     }
 
     /** 0 unless the topic is relayed, and then -1 if it is unknown. */
@@ -140,11 +179,11 @@ final class PartitionSweep {
         if (sourceEnd(log) < 0 || log.pushableOffset() < confirmed) {
             return false;
         }
-        long horizon = Math.max(log.highWatermark(), sourceEnd(log));
-        goal = Math.min(goal, horizon);
+        goal = Math.min(goal, horizon(log));
         return !isFrozen()
-                && compared >= goal - 1
-                && (!stored().pending() || log.pushableOffset() > confirmed || horizon <= confirmed);
+                && (stored().pending()
+                        ? range.isPushed(confirmed) && compared >= confirmed && (log.pushableOffset() > confirmed || horizon(log) <= confirmed)
+                        : compared >= goal - 1);
     }
 
     /** Precedes the round's claim. If a sweep was interrupted, the cleaner may have run. */

@@ -205,6 +205,9 @@ final class PushConnection {
             pausedUntilMs = Math.max(
                     pausedUntilMs,
                     context.flow().loop().elapsedMs() + Math.min(QUOTA_PAUSE_MAX_MS, response.throttleTimeMs()));
+            if (response.throttleTimeMs() > 0) {
+                batches.forEach(each -> each.writer().onThrottled(response.throttleTimeMs()));
+            }
             Map<PartitionName, PartitionProduceResponse> found = call.results(response);
             return sent ->
                     baseOffset(sent, TargetLogs.require(found, sent.writer().at()));

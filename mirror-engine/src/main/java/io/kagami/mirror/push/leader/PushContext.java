@@ -1,5 +1,8 @@
 package io.kagami.mirror.push.leader;
 
+import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.log.NotLocalException;
 import io.kagami.log.StaleViewException;
 import io.kagami.mirror.LeaderContext;
@@ -36,6 +39,7 @@ final class PushContext {
     private final WriteLease<PushWriter> lease;
     private final LogComparer comparer;
     private final TargetScans scans;
+ private final ShareOffsets shares;
     private final Map<Slot, PushConnection> connections = new HashMap<>();
     private final Map<Integer, Integer> lastSlots = new HashMap<>();
     private boolean closing;
@@ -48,6 +52,7 @@ final class PushContext {
         this.lease = new WriteLease<>(mirror, PushProgress.FENCE_MS / 2, PushWriter::pump, PushWriter::stop);
         this.comparer = new LogComparer(this, ranges);
         this.scans = new TargetScans(this);
+ this.shares = new ShareOffsets(mirror);
     }
 
     LeaderContext mirror() {
@@ -76,6 +81,19 @@ final class PushContext {
 
     TargetScans scans() {
         return scans;
+    }
+
+    ShareOffsets shares() {
+        return shares;
+    }
+
+    PushConfigs configs(String topic, Push push) {
+        return push.configs(mirror.destinationConfigs(mirror.cluster().configs().overrides(topic)), mirror.isRelayed(topic));
+    }
+
+    /** Whether all nodes can store {@link Traces}. */
+    boolean storesTraces() {
+        return mirror.cluster().supports(Feature.FORMAT_11);
     }
 
     LogComparer comparer() {
@@ -158,5 +176,6 @@ final class PushContext {
         connections.clear();
         window.trim();
         comparer.trim();
+ shares.clear();
     }
 }

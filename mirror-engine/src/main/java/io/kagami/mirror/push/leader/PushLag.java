@@ -16,7 +16,10 @@ import java.util.stream.Stream;
 
 /** How far the push of one partition is behind, and what it has written on this leader. Used on the mirror's loop only. */
 final class PushLag {
-    private final PushContext context;
+    /** A quota delays only some of the requests, so its note outlasts the delay. */
+ private static final long QUOTA_NOTE_MS = 10_000;
+
+ private final PushContext context;
     private final MirrorExecutor clock;
     private final MirrorPartition id;
 
@@ -35,6 +38,7 @@ final class PushLag {
 
     private long pushedBytes;
     private long skipped;
+ private long quotaUntilMs = Long.MIN_VALUE;
 
     PushLag(PushContext context, MirrorPartition id) {
         this.context = context;
@@ -45,6 +49,10 @@ final class PushLag {
 
     void onMeasured() {
         measuredAtMs = clock.elapsedMs();
+    }
+
+    void onThrottled(long delayMs) {
+        quotaUntilMs = clock.elapsedMs() + delayMs + QUOTA_NOTE_MS;
     }
 
     void onConfirmed(Write write) {
@@ -94,6 +102,10 @@ final class PushLag {
                     log.get().pushableOffset() == 0
                             ? "waiting until the partition is mirroring, and has a consistent cut if its mirror keeps one"
                             : "waiting for the next consistent cut"));
+        } else if (lag > 0 && clock.elapsedMs() < quotaUntilMs) {
+            notes.add(StatusCode.PUSH_QUOTA.of());
+        } else if (lag > 0 && state == PushState.PUSHING && context.window().isThrottled()) {
+            notes.add(StatusCode.MIRROR_THROTTLE.of());
         }
         if (skipped > 0) {
             notes.add(StatusCode.PUSH_SKIPPED.of(skipped));

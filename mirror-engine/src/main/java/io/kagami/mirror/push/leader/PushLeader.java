@@ -211,14 +211,8 @@ public final class PushLeader implements PushCalls {
     @Override
     public CompletionStage<PushCost> estimate(
             MirrorPartition partition, Map<String, String> retention, boolean sweeps) {
-        LeaderLog log = mirror.local()
-                .log(partition)
-                .orElseThrow(() -> new Refused(
-                        Errors.NOT_LEADER_OR_FOLLOWER.code(),
-                        "the log of " + partition + " is offline, or its leader is changing"));
-        long nowMs = mirror.executor().nowMs();
-        return CompletableFuture.supplyAsync(
-                () -> CostEstimate.of(
+        LeaderLog log = logOf(partition);
+ long nowMs = mirror.executor().nowMs(); return CompletableFuture.supplyAsync( () -> CostEstimate.of(
                         log,
                         new PushProgress.Origin(0, 0, RemovalCounter.retainedOffset(log.view(), retention, nowMs)),
                         sweeps,
@@ -227,7 +221,23 @@ public final class PushLeader implements PushCalls {
     }
 
     @Override
-    public CompletionStage<List<PushStatus>> statuses(List<String> topics, boolean compare) {
+    public CompletionStage<Outlook> outlook(MirrorPartition partition, long fromOffset, Map<String, String> retention, long compactionLagMs) {
+        LeaderLog log = logOf(partition);
+        long nowMs = mirror.executor().nowMs();
+        return CompletableFuture.supplyAsync(
+                () -> TraceEstimate.sample(
+                        log,
+                        Math.max(fromOffset, RemovalCounter.retainedOffset(log.view(), retention, nowMs)),
+                        compactionLagMs < 0 ? 0 : CleanedRange.cleanableOffset(log, compactionLagMs, nowMs)),
+                mirror.pushes().readers(log.view(), 0));
+    }
+
+    /** Also of a mirrored partition. */
+    private LeaderLog logOf(MirrorPartition partition) {
+        return mirror.local().log(partition).orElseThrow(() -> new Refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "the log of " + partition + " is offline, or its leader is changing"));
+    }
+
+    @Override public CompletionStage<List<PushStatus>> statuses(List<String> topics, boolean compare) {
         reconcile();
         List<PartitionPush> parts = topics.stream()
                 .flatMap(topic -> led.getOrDefault(topic, Map.of()).values().stream())

@@ -48,6 +48,7 @@ final class PushWindow {
     private long limit = BYTES_INITIAL;
     private long held;
     private int reading;
+ private long throttledUntilMs = Long.MIN_VALUE;
 
     /** Of the fastest request so far. */
     private long roundTripMs = Integer.MAX_VALUE;
@@ -90,7 +91,8 @@ final class PushWindow {
             long nowMs = mirror.executor().elapsedMs();
             long delayMs = Math.max(rate.delayMs(nowMs), broker.delayMs(nowMs));
             if (delayMs > 0) {
-                timer = mirror.executor().after(delayMs, this::admit);
+                throttledUntilMs = nowMs + delayMs + PushLeader.TICK_MS;
+ timer = mirror.executor().after(delayMs, this::admit);
                 return;
             }
             Turn turn = turns.remove();
@@ -147,6 +149,11 @@ final class PushWindow {
             slabs.push(chunk.slab());
         }
         admit();
+    }
+
+    /** Whether a throttle has just delayed a read. */
+    boolean isThrottled() {
+        return mirror.executor().elapsedMs() < throttledUntilMs;
     }
 
     /** False until a request has shown it. */

@@ -1,5 +1,6 @@
 package io.kagami.mirror.push.leader;
 
+import java.util.function.Function;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.loop.Halt;
@@ -52,9 +53,13 @@ final class PushWriter {
 
     private final Checked checked;
     private final PartitionSweep sweep;
+ private final Batching batching;
 
     /** Unless it is 0, the writer only advances the target to this offset. */
     private final long fillOffset;
+
+ /** Where the real records begin, which can be several rounds later. */
+ private final long leadingEnd;
 
     private final Deque<Chunk> chunks = new ArrayDeque<>();
     private final Deque<Write> queued = new ArrayDeque<>();
@@ -79,10 +84,10 @@ final class PushWriter {
     /** Whether the target would reject a batch behind those in flight, if one of them fails. */
     private boolean ordered;
 
-    /** See {@link Filling}. An earlier round may have left an unpadded filler. */
-    private boolean owesPadding = true;
+    /** Whether it has read a chunk with markers. */
+ private boolean marked;
 
-    private boolean stopped;
+private boolean stopped;
     private Throwable failure;
 
     PushWriter(
@@ -98,10 +103,13 @@ final class PushWriter {
         this.generation = claim.generation();
         this.broker = log.leader();
         this.checked = checked;
+ this.leadingEnd = claim.origin().fillOffset();
         this.fillOffset = log.endOffset() < claim.origin().fillOffset()
                 ? Math.min(claim.origin().fillOffset(), log.endOffset() + ADVANCED_OFFSETS_MAX)
                 : 0;
         this.readOffset = log.endOffset();
+ this.batching = Batching.of(owner.configs(), owner.target().batchBytes());
+ this.marked = claim.traces().marked();
         TargetLog.Producer producer = log.producer(owner.target().producerId());
         boolean collides = owner.collidedAt() == log.endOffset();
         this.producerEpoch = (short) (producer.epoch() + (collides ? 1 : 0));
@@ -160,12 +168,12 @@ final class PushWriter {
 
     private void read() {
         long from = readOffset;
-        int batchBytes = target().batchBytes();
+        
         if (fillOffset > 0) {
             if (sweep.isFrozen()) {
                 return;
             } else if (from < fillOffset) {
-                await(context.window().read((encoder, bytes) -> encoder.advance(from, fillOffset, batchBytes)));
+                await(context.window().read((encoder, bytes) -> encoder.advance(from, fillOffset, batching.mergedBytes(), ChunkEncoder.emptyTimestamp(context.log(owner.id()), leadingEnd))));
             } else if (chunks.isEmpty()) {
                 stop(null);
             }
@@ -180,16 +188,19 @@ final class PushWriter {
             stop(null);
         } else if (from < sweep.limit(log)) {
             int wanted = readBytes;
-            Filling filling = sweep.filling(log, owesPadding);
-            await(context.window()
-                    .read((encoder, bytes) -> encoder.read(
-                            checkedLog(from).pushable(), from, Math.min(wanted, bytes), batchBytes, filling)));
+            Function<LeaderLog, Filling> filling = sweep.filling(log, marked);
+            Batching limits = batching.sharedFrom(context.shares().first(at()));
+            await(context.window().read((encoder, bytes) -> {
+                LeaderLog now = checkedLog(from).pushable();
+                return encoder.read(now, from, Math.min(wanted, bytes), limits, filling.apply(now));
+            }));
         } else if (cancelWait == null) {
             cancelWait = context.mirror().local().onCommit(owner.id(), log.highWatermark(), () -> context.flow()
                     .loop()
                     .post(() -> {
                         cancelWait = null;
-                        pump();
+ owner.lookAhead();
+ pump();
                     }));
         }
     }
@@ -222,10 +233,8 @@ final class PushWriter {
             return;
         }
         chunks.add(chunk);
-        for (Write write : chunk.writes()) {
-            owesPadding = write.fillers() > 0 ? write.kind() != Write.Kind.PADDING : owesPadding;
-        }
-        queued.addAll(chunk.writes());
+        marked |= chunk.traces().marked();
+queued.addAll(chunk.writes());
         readOffset = chunk.endOffset();
         readBytes = (int)
                 Math.min(ChunkEncoder.READ_BYTES_MAX, 2 * (chunk.partial() ? chunk.sizeInBytes() + 1 : readBytes));
@@ -285,10 +294,8 @@ final class PushWriter {
         if (failure == null) {
             owner.onConfirmed(write);
             if (write.endOffset() == chunks.peek().endOffset()) {
-                context.window().release(chunks.remove());
-            }
-        }
-        pump();
+                owner.onTraces(chunks.peek().traces());
+ context.window().release(chunks.remove()); } } pump();
         endIfDrained();
     }
 
@@ -298,6 +305,11 @@ final class PushWriter {
      */
     void onCollision(Write write) {
         owner.onCollision(write.offset());
+    }
+
+    /** A quota of the target delays the connection's next request. */
+    void onThrottled(long delayMs) {
+        owner.onThrottled(delayMs);
     }
 
     void onFailed(Throwable cause) {

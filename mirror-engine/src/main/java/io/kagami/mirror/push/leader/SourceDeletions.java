@@ -38,9 +38,9 @@ final class SourceDeletions {
                 .isPresent();
     }
 
-    /** A target that was once this cluster's source may have the only copy of its older records. */
+    /** A target that had records of its own, as a former source does, may have the only copy of the older ones. */
     private static boolean isBehind(LeaderLog log, PushProgress progress) {
-        return progress.origin().commonOffset() == 0
+        return progress.isAllPushed()
                 && log.deletedOffset() > progress.origin().fillOffset();
     }
 

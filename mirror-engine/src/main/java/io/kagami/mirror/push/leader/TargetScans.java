@@ -1,5 +1,6 @@
 package io.kagami.mirror.push.leader;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.core.PartitionName;
@@ -23,8 +24,11 @@ final class TargetScans {
     private static final int PROBES_AT_ONCE = 4;
     private static final int PROBE_BYTES = 256 << 10;
 
-    /** @param lastFiller -1 if the range has none */
-    record Digest(long value, long lastFiller) {}
+    /**
+     * @param lastFiller -1 if the range has none
+     * @param padded whether that filler is padded
+     */
+    record Digest(long value, long lastFiller, boolean padded) {}
 
     private record Probe(long offset, boolean blocked) {}
 
@@ -48,9 +52,11 @@ final class TargetScans {
         return digests.run(() -> {
             KeyDigest keys = new KeyDigest(KeyDigest.SLOTS_MAX, tombstoneOffset);
             AtomicLong lastFiller = new AtomicLong(-1);
-            Consumer<RecordCursor> each = record -> {
+            AtomicBoolean padded = new AtomicBoolean();
+ Consumer<RecordCursor> each = record -> {
                 if (FillerRecords.isFiller(record)) {
                     lastFiller.lazySet(record.offset());
+ padded.lazySet(FillerRecords.isPadded(record));
                 } else {
                     keys.add(record);
                 }
@@ -58,7 +64,7 @@ final class TargetScans {
             return context.flow()
                     .iterate(false, complete -> complete, incomplete -> pass(key, range, each, wanted)
                             .thenApply(end -> keys.endPass()))
-                    .thenApply(complete -> new Digest(keys.value(), lastFiller.get()));
+                    .thenApply(complete -> new Digest(keys.value(), lastFiller.get(), padded.get()));
         });
     }
 

@@ -1,5 +1,6 @@
 package io.kagami.mirror.push.leader;
 
+import io.kagami.mirror.push.core.Traces;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.NotLocalException;
@@ -195,8 +196,9 @@ final class TargetSurvey {
 
     private CompletableFuture<Survey> result(History history, Notice difference) {
         Deletions deletions = Deletions.of(context.mirror(), id);
+ Traces traces = traces(history);
         return context.flow().on(context.scan(id, 0, local -> {
-            PushProgress start = start(history.known(), local);
+            PushProgress start = start(history.known(), local).with(traces);
             Notice tail = difference == null && log.endOffset() > local.lastStableOffset()
                     ? TargetCheck.longer(log, local)
                     : difference;
@@ -245,7 +247,16 @@ final class TargetSurvey {
                 0,
                 PushProgress.NO_OWNER,
                 null,
-                log.isEmpty() ? Fillers.NONE : known.fillers().with(null));
+                log.isEmpty() ? Fillers.NONE : known.fillers().with(null), Traces.NONE); }
+
+    /** What earlier pushes have left. */
+    private Traces traces(History history) {
+        if (log.endOffset() == 0 || !context.storesTraces()) {
+            return Traces.NONE;
+        }
+        return log.isEmpty()
+                ? Traces.NONE.continuing(true)
+                : history.known().traces().continuing(history.producerId() != Rules.NO_PRODUCER && history.known().isAllPushed());
     }
 
     CompletableFuture<HistoryStep> compareHistory(long from) {

@@ -445,6 +445,11 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     }
 
     @Override
+    public CompletionStage<Void> awaitOffsets(String topic) {
+        return syncs.awaitsOffsets(topic) ? syncs.syncGroups() : CompletableFuture.completedFuture(null);
+    }
+
+    @Override
     public CompletionStage<Void> topicUnknown(String topic) {
         return Stages.after(() -> discovery.suspect(topic));
     }

@@ -1,5 +1,6 @@
 package io.kagami.mirror.sync.configs;
 
+import io.kagami.mirror.sync.configs.core.UnsyncedConfigs;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -534,6 +535,7 @@ public final class ConfigSync {
             }
             if (mirror.cluster().supports(Feature.FORMAT_11)) {
                 wanted.compute(RetentionRules.SOURCE_MIN_ISR, (key, before) -> MinIsr.toStore(inputs.source()));
+            wanted.compute(RetentionRules.SOURCE_CONFIGS, (key, before) -> UnsyncedConfigs.toStore(destination, inputs.source()));
             }
             wanted.remove(RetentionRules.SOURCE_POLICY);
             return destination.changesTo(inputs.accept() ? wanted : withSourcePolicy(wanted, inputs.source()));

@@ -1,5 +1,8 @@
 package io.kagami.mirror.push.leader;
 
+import java.util.HashSet;
+import java.util.Set;
+import java.util.stream.LongStream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -67,7 +70,7 @@ class ChunkEncoderTest {
         }
         Batches batches = Batches.of(log.flip(), next -> List.of(), 14);
 
-        assertThat(encoder.encode(batches, 0, 100_000, MARKERS).writes())
+        assertThat(encoder.encode(batches, 0, upTo(100_000), MARKERS).writes())
                 .map(Write::count)
                 .containsExactly(6L, 2L, 6L);
         assertThat(push(batches, 0, 100_000)).isEqualTo(visible);
@@ -87,11 +90,12 @@ class ChunkEncoderTest {
                 end = appendBatch(random, CompressionType.forId(seed % 5), end, bytes, aborted, visible);
             }
             Batches log = Batches.of(bytes.flip(), next -> aborted, end);
-            Filling filling = new Filling(end - 1, sealBytes, true, true, end);
+            long lastHole = Holes.last(log, 0, end);
+ Filling filling = new Filling(lastHole + 1, sealBytes, true, lastHole);
             Map<Long, SimpleRecord> target = new TreeMap<>();
             long offset = 0;
             long afterFiller = sealBytes;
-            while (offset < end - 1) {
+            while (offset <= lastHole) {
                 long from = offset;
                 List<Batches.Batch> read = log.all().stream()
                         .filter(batch -> batch.view().lastOffset() >= from)
@@ -100,9 +104,7 @@ class ChunkEncoderTest {
                 for (Write write : encoder.encode(
                                 new Batches(
                                         read, read.get(read.size() - 1).view().lastOffset() + 1),
-                                from,
-                                20_000,
-                                filling)
+                                from, upTo(20_000), filling)
                         .writes()) {
                     assertThat(write.offset()).isEqualTo(offset);
                     assertThat(write.isMarkers()).as("seed %d", seed).isFalse();
@@ -115,10 +117,10 @@ class ChunkEncoderTest {
                                     && record.headers()[0].key().equals("kagami.filler")
                                     && record.key() == null);
                 }
-                assertThat(offset).as("seed %d", seed).isGreaterThan(from).isLessThan(end);
+                assertThat(offset).as("seed %d", seed).isGreaterThan(from).isLessThanOrEqualTo(lastHole + 1);
             }
 
-            assertThat(target).as("seed %d", seed).isEqualTo(visible.headMap(end - 1));
+            assertThat(target).as("seed %d", seed).isEqualTo(visible.headMap(lastHole));
             assertThat(afterFiller + DefaultRecordBatch.RECORD_BATCH_OVERHEAD)
                     .as("seed %d", seed)
                     .isGreaterThan(sealBytes);
@@ -185,7 +187,7 @@ class ChunkEncoderTest {
                             .filter(batch -> batch.view().lastOffset() >= position)
                             .toList(),
                     log.nextOffset());
-            for (Write write : encoder.encode(read, end, batchBytes, MARKERS).writes()) {
+            for (Write write : encoder.encode(read, end, upTo(batchBytes), MARKERS).writes()) {
                 assertThat(write.offset()).isEqualTo(end);
                 end += write.isMarkers() ? write.count() : append(write, target);
             }
@@ -219,14 +221,59 @@ class ChunkEncoderTest {
                         .append(1, null, new byte[16_000])
                         .build()));
 
-        assertThat(encoder.encode(Batches.of(log.flip(), next -> List.of(), 50), 0, 500_000, MARKERS)
+        assertThat(encoder.encode(Batches.of(log.flip(), next -> List.of(), 50), 0, upTo(500_000), MARKERS)
                         .writes())
                 .extracting(Write::count)
                 .containsExactly(31L, 19L);
     }
 
+    private static Batching upTo(int bytes) {
+        return new Batching(bytes, Integer.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE);
+    }
+
+    /** Each batch has one record, whose timestamp is its offset. */
+    private List<Long> counts(int batches, Batching limits) {
+        ByteBuffer log = ByteBuffer.allocate(1 << 20);
+        IntStream.range(0, batches).forEach(offset -> log.put(new BatchBuilder(Codec.NONE).baseOffset(offset).append(offset, null, new byte[1]).build()));
+        return encoder.encode(Batches.of(log.flip(), next -> List.of(), batches), 0, limits, MARKERS).writes().stream().map(Write::count).toList();
+    }
+
     @Test
-    void aCorruptBatchGetsNoNewChecksum() {
+    void aMergeEndsAtAShareGroupAtALimitOfRecordsAndAtALimitOfTime() {
+        assertThat(counts(8, upTo(500_000).sharedFrom(5))).containsExactly(5L, 1L, 1L, 1L);
+        assertThat(counts(2_100, upTo(500_000))).containsExactly(1_000L, 1_000L, 100L);
+        assertThat(counts(8, new Batching(500_000, 500_000, 2, Long.MAX_VALUE))).containsExactly(3L, 3L, 2L);
+    }
+
+    @Test
+    void aBatchThatTheTopicWouldRejectIsSplit() {
+        ByteBuffer batch = new BatchBuilder(Codec.NONE).append(1, null, new byte[600]).append(1, null, new byte[600]).build();
+
+        assertThat(encoder.encode(Batches.of(batch, next -> List.of(), 2), 0, new Batching(1_000, 1_000, 0, 0), MARKERS).writes()).hasSize(2);
+    }
+
+    @Test
+    void theLastGapIsNoMarkerAndNoAbortedRecord() {
+        for (int seed = 0; seed < 100; seed++) {
+            Random random = new Random(seed);
+            ByteBuffer bytes = ByteBuffer.allocate(1 << 20);
+            List<AbortedTransaction> aborted = new ArrayList<>();
+            long end = 0;
+            for (int i = 0; i < 20; i++) {
+                end = appendBatch(random, CompressionType.forId(seed % 5), end, bytes, aborted, new TreeMap<>());
+            }
+            Set<Long> taken = new HashSet<>();
+            MemoryRecords.readableRecords(bytes.flip().duplicate()).records().forEach(record -> taken.add(record.offset()));
+            long from = random.nextLong(end);
+            long to = random.nextLong(from, end + 1);
+
+            assertThat(Holes.lastGap(Batches.of(bytes, next -> aborted, end), from, to))
+                    .as("seed %d", seed)
+                    .isEqualTo(LongStream.range(from, to).filter(offset -> !taken.contains(offset)).max().orElse(-1));
+        }
+    }
+
+    @Test void aCorruptBatchGetsNoNewChecksum() {
         ByteBuffer batch = new BatchBuilder(Codec.NONE)
                 .append(1, null, new byte[100])
                 .build()
@@ -239,7 +286,7 @@ class ChunkEncoderTest {
     void anAdvanceEndsAtTheLogStartOffset() {
         Map<Long, SimpleRecord> target = new TreeMap<>();
 
-        assertThat(append(encoder.advance(7, 10, 1_000_000).writes().get(0), target))
+        assertThat(append(encoder.advance(7, 10, 1_000_000, 0).writes().get(0), target))
                 .isEqualTo(3);
         assertThat(target).containsOnlyKeys(7L, 8L, 9L);
     }

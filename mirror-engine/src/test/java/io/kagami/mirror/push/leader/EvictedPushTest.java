@@ -37,12 +37,12 @@ class EvictedPushTest {
             LeaderLog leader = new LeaderLog(log.view(), 4, 4, 0);
             ChunkEncoder encoder = new ChunkEncoder(() -> ByteBuffer.allocate(ChunkEncoder.SLAB_BYTES));
 
-            assertThat(encoder.read(leader, 0, 1000, 1000, Filling.markersBelow(4))
+            assertThat(encoder.read(leader, 0, 1000, new Batching(1000, 1000, 0, 0), Filling.markersBelow(4))
                             .writes())
                     .containsExactly(Write.markers(Write.Kind.DELETED, 0, 1));
-            assertThatThrownBy(() -> encoder.read(leader, 1, 1000, 1000, Filling.markersBelow(4)))
+            assertThatThrownBy(() -> encoder.read(leader, 1, 1000, new Batching(1000, 1000, 0, 0), Filling.markersBelow(4)))
                     .isInstanceOf(NotLocalException.class);
-            assertThat(encoder.read(leader, 3, 1000, 1000, Filling.markersBelow(4))
+            assertThat(encoder.read(leader, 3, 1000, new Batching(1000, 1000, 0, 0), Filling.markersBelow(4))
                             .writes())
                     .extracting(Write::kind)
                     .containsExactly(Write.Kind.RECORDS);

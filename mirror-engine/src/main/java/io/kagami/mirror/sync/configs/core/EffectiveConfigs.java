@@ -11,7 +11,7 @@ import java.util.function.UnaryOperator;
 /**
  * The configs in effect for a source topic, under their current Kafka names.
  *
- * @param values the topic's overrides, and the inherited values that an application can notice
+ * @param values the topic's overrides, and the inherited values that an application can notice or a push needs
  * @param overridden the keys that are set on the topic itself
  */
 public record EffectiveConfigs(Map<String, String> values, Set<String> overridden) {
@@ -58,7 +58,11 @@ public record EffectiveConfigs(Map<String, String> values, Set<String> overridde
         }
         // The markers of a source that is itself a mirror describe that mirror.
         own.removeAll(RetentionRules.MARKERS);
-        values.keySet().removeIf(key -> !own.contains(key) && !isNoticeable(key));
+        Set<String> ofPush = new HashSet<>(UnsyncedConfigs.SEGMENT_KEYS);
+        if (Offloading.isTrue(values.get(Offloading.ENABLE))) {
+            ofPush.addAll(UnsyncedConfigs.TIERING_KEYS);
+        }
+        values.keySet().removeIf(key -> !own.contains(key) && !isNoticeable(key) && !ofPush.contains(key));
         return new EffectiveConfigs(Map.copyOf(values), Set.copyOf(own));
     }
 

@@ -17,7 +17,7 @@ public final class Offloading {
     public static final String LOCAL_BYTES = "local.retention.bytes";
     private static final String COPY_DISABLE = "remote.log.copy.disable";
 
-    /** They depend on a cluster's disks, so they are neither synced from a source nor carried over to a target. */
+    /** They depend on a cluster's disks, so they are not synced from a source, and a target gets only the source's. */
     public static final Set<String> KEYS = Set.of(
             ENABLE,
             LOCAL_MS,

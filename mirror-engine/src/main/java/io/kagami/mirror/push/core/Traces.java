@@ -1,0 +1,63 @@
+package io.kagami.mirror.push.core;
+
+import io.kagami.mirror.Texts;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+/**
+ * How a partition on the target differs from one that applications have written. A buffer drops its records, so only this is left for the handover.
+ * It is stored from format 11.
+ *
+ * @param continued whether the target has only records of earlier pushes below the push's first offset
+ * @param marked whether the push has written a marker
+ * @param transactions whether a marker stands for more than the offset of a stop
+ * @param appendTimes whether records have lost the timestamp type {@code LogAppendTime}
+ * @param surplusBytes what the markers take beyond the batches that they stand for; it can be negative
+ */
+public record Traces(boolean continued, boolean marked, boolean transactions, boolean appendTimes, long surplusBytes) {
+    public static final Traces NONE = new Traces(false, false, false, false, 0);
+
+    /** Kafka keeps up to a segment more than its limit, so it is no more exact itself. */
+    private static final int TOLERATED_DIVISOR = 100;
+
+    public Traces plus(Traces other) {
+        return new Traces(
+                continued || other.continued,
+                marked || other.marked,
+                transactions || other.transactions,
+                appendTimes || other.appendTimes,
+                surplusBytes + other.surplusBytes);
+    }
+
+    public Traces continuing(boolean pushedAll) {
+        return new Traces(pushedAll, marked, transactions, appendTimes, surplusBytes);
+    }
+
+    public Traces scaled(double factor) {
+        return new Traces(continued, marked, transactions, appendTimes, Math.round(surplusBytes * factor));
+    }
+
+    /** Whether the markers take a part of this {@code retention.bytes} that the source has for records. */
+    public boolean inflate(long limit) {
+        return surplusBytes > limit / TOLERATED_DIVISOR;
+    }
+
+    /** The differences that no push can avoid, given the traces of each partition. */
+    public static List<Notice> notices(List<Traces> partitions) {
+        return Stream.concat(
+                        naming(StatusCode.PUSH_HAS_MARKERS, partitions, Traces::transactions),
+                        naming(StatusCode.PUSH_TIMESTAMP_TYPE, partitions, Traces::appendTimes))
+                .toList();
+    }
+
+    private static Stream<Notice> naming(StatusCode code, List<Traces> partitions, Predicate<Traces> test) {
+        List<Integer> numbers = IntStream.range(0, partitions.size())
+                .filter(number -> test.test(partitions.get(number)))
+                .boxed()
+                .toList();
+        return numbers.isEmpty() ? Stream.empty() : Stream.of(code.of(Texts.named(numbers, String::valueOf)));
+    }
+}
