@@ -197,6 +197,8 @@ class MovedTopicTest {
                 world.log(0).endTransaction(900, true);
             }
             assertThat(codes(ok(plan(world)))).contains(StatusCode.PUSH_HAS_MARKERS).doesNotContain(StatusCode.PUSH_TIMESTAMP_TYPE);
+            ok(world.to.push(TOPIC));
+            assertThat(world.nextTarget.configs(TOPIC)).containsEntry("segment.ms", "315360000000");
 
             move(world);
 
@@ -315,7 +317,7 @@ class MovedTopicTest {
     void anEmptyTopicWithTooManyPartitionsIsNotCalledUnrelated() {
         simulate(Map.of(), world -> {
             world.next.create(TOPIC, RelayWorld.PARTITIONS + 1);
-            assertThat(refusal(plan(world))).containsExactly(StatusCode.PUSH_MORE_PARTITIONS);
+            assertThat(refusal(plan(world))).containsExactly(StatusCode.PUSH_MORE_PARTITIONS, StatusCode.PUSH_ORIGIN);
 
             world.next.produce(world.next.log(TOPIC, 0));
             assertThat(refusal(world.to.push(TOPIC))).containsExactly(StatusCode.PUSH_OTHER_TOPIC);

@@ -59,11 +59,11 @@ final class TargetFillers {
         // Another replica may lack the gap that was to get the last filler.
         if (world.simulated.nodes().size() == 1) {
             world.target.cleaners.beforePass = (log, activeOffset) -> {
-                long last = lastIn(log);
+                long filler = lastIn(log);
                 world.mirror.auditor.require(
-                        last < 0 || activeOffset <= last + 1,
+                        filler < 0 || activeOffset <= filler + 1,
                         Invariant.SAME_TREATMENT,
-                        () -> "A sweep compacts up to offset " + activeOffset + ", but the last filler is at " + last);
+                        () -> "A sweep compacts up to offset " + activeOffset + ", but the last filler is at " + filler);
             };
         }
         world.target.cleaners.afterPass = log -> {

@@ -94,6 +94,9 @@ final class PushPlan {
     private Readers readers = Readers.NONE;
     private List<TargetLog> logs = List.of();
     private List<Survey> surveys;
+    /** What the push is expected to leave in each partition; none until all nodes have format 11. */
+    private List<Traces> traces = List.of();
+
     private boolean continues;
     private boolean recreates;
     private Recreation saved;
@@ -525,7 +528,7 @@ return peers.logsOf(target);
     }
 
     PushConfigs configs() {
-        return noFillers == null ? sweepingConfigs() : new PushConfigs(finalConfigs(template.configs()), 0);
+        return (noFillers == null ? sweepingConfigs() : new PushConfigs(finalConfigs(template.configs()), 0)).after(traces);
     }
 
     private ConfigTrial trial() {
@@ -538,20 +541,21 @@ return peers.logsOf(target);
             return completedFuture(null);
         }
         FinalConfigs last = configs().last();
-        return trial().run(configs())
-                .thenCompose(passed -> {
-                    if (!passed.ofPush().isEmpty()) {
-                        notices.add(StatusCode.PUSH_CONFIGS.of(TargetConfigs.describe(passed.ofPush())));
-                    }
-                    new ConfigDiff(last, passed.after()).notice(target.exists()).ifPresent(notices::add);
-                    return peers.outlooks(local, this::firstOffset, Map.of(), noFillers == null ? last.compactionLagMs() : -1);
-                })
-                .thenAccept(outlooks -> {
-                    notices.addAll(Traces.notices(outlooks.stream().map(PushCalls.Outlook::traces).toList()));
+        return peers.outlooks(local, this::firstOffset, Map.of(), noFillers == null ? last.compactionLagMs() : -1)
+                .thenCompose(outlooks -> {
+                    traces = outlooks.stream().map(PushCalls.Outlook::traces).toList();
+                    notices.addAll(Traces.notices(traces));
                     HandoverRetention.excess(outlooks, last.sizeLimit()).ifPresent((acceptsConfigs ? notices : refusals)::add);
                     if (outlooks.stream().anyMatch(PushCalls.Outlook::gaps) && needsFillers(last)) {
                         refusals.add(StatusCode.PUSH_NEEDS_CLEANER.of(noFillers == null ? "the records before them are younger than min.compaction.lag.ms" : noFillers.reason()));
                     }
+                    return trial().run(configs());
+                })
+                .thenAccept(passed -> {
+                    if (!passed.ofPush().isEmpty()) {
+                        notices.add(StatusCode.PUSH_CONFIGS.of(TargetConfigs.describe(passed.ofPush())));
+                    }
+                    new ConfigDiff(last, passed.after()).notice(target.exists()).ifPresent(notices::add);
                 });
     }
 
@@ -646,8 +650,13 @@ boolean isRefused() {
         return earlier;
     }
 
+    /** The push's configs depend on the transactions that the plan has found. */
     List<PushProgress> starts() {
-        return surveys.stream().map(Survey::start).toList();
+        return IntStream.range(0, surveys.size()).mapToObj(number -> {
+            PushProgress start = surveys.get(number).start();
+            boolean transactions = !traces.isEmpty() && traces.get(number).transactions();
+            return start.with(start.traces().plus(new Traces(false, false, transactions, false, 0)));
+        }).toList();
     }
 
     void add(Notice notice) {

@@ -1,5 +1,6 @@
 package io.kagami.mirror.push.coordinator;
 
+import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.push.core.ConfigChanges;
 import io.kagami.mirror.push.core.FinalConfigs;
 import io.kagami.mirror.push.core.PushConfigs;
@@ -114,10 +115,12 @@ public final class UndoTarget {
         ConfigTrial trial = new ConfigTrial(peers.topics(), topic, local.partitions(), new TargetTopics.Template(topic.exists() ? topic.replicas() : -1, configs));
         Map<String, String> retention = retention(state.configs(), own);
         PushConfigs sweeping = new PushConfigs(last, PushConfigs.sealBytes(last));
-        return new TargetCleaner(peers).obstacle(trial, sweeping, !topic.exists()).thenCompose(noFillers -> trial.run(noFillers.isEmpty() ? sweeping : new PushConfigs(last, 0))
-                .thenCompose(passed -> peers.outlooks(local, id -> 0, retention, noFillers.isEmpty() ? last.compactionLagMs() : -1))
-                .thenAccept(outlooks -> refuse(HandoverRetention.excess(outlooks, last.sizeLimit())))
-                .thenCompose(fits -> peers.flow().each(peers.mirror().partitionsOf(local), PushPeers.PARTITIONS_AT_ONCE, id -> peers.atLeader(
+        return new TargetCleaner(peers).obstacle(trial, sweeping, !topic.exists()).thenCompose(noFillers -> peers.outlooks(local, id -> 0, retention, noFillers.isEmpty() ? last.compactionLagMs() : -1)
+                .thenCompose(outlooks -> {
+                    refuse(HandoverRetention.excess(outlooks, last.sizeLimit()));
+                    return trial.run((noFillers.isEmpty() ? sweeping : new PushConfigs(last, 0)).after(outlooks.stream().map(PushCalls.Outlook::traces).toList()));
+                })
+.thenCompose(fits -> peers.flow().each(peers.mirror().partitionsOf(local), PushPeers.PARTITIONS_AT_ONCE, id -> peers.atLeader(
                         id, leader -> leader.estimate(id, retention, noFillers.isEmpty()))))
                 .thenApply(costs -> costs.stream().reduce(PushCost.NONE, PushCost::plus)));
     }

@@ -27,8 +27,9 @@ import static io.kagami.mirror.push.core.TargetConfigs.TOMBSTONE_MS;
  * segments outlast the push, so they must already be those that the {@link FinalConfigs} need.
  *
  * @param sealBytes see {@link Push.Target}
+ * @param transactions whether the topic has had any, as far as that is known
  */
-public record PushConfigs(FinalConfigs last, int sealBytes) {
+public record PushConfigs(FinalConfigs last, int sealBytes, boolean transactions) {
     /** With other values than the push's, the target accepts records and then changes them. */
     public static final Set<String> ALTERING_RECORDS = Set.of(POLICY, TIMESTAMP_TYPE);
 
@@ -73,6 +74,14 @@ public record PushConfigs(FinalConfigs last, int sealBytes) {
     private static final int SEGMENTS_PER_RETENTION_MAX = 16;
     private static final int MERGED_BATCHES_PER_SEGMENT = 16;
 
+    public PushConfigs(FinalConfigs last, int sealBytes) {
+        this(last, sealBytes, false);
+    }
+
+    public PushConfigs after(List<Traces> partitions) {
+        return new PushConfigs(last, sealBytes, partitions.stream().anyMatch(Traces::transactions));
+    }
+
     /** Whether the push needs the key in one particular state, whatever it was before. */
     static boolean owns(String key) {
         return FIXED.containsKey(key) || COMPACTION_LAGS.contains(key) || BATCH_LIMITS.contains(key);
@@ -103,9 +112,10 @@ public record PushConfigs(FinalConfigs last, int sealBytes) {
     /**
      * Kafka rolls by the records' timestamps, so the topic's own value gives the segments that retention has on the source. But the source may have
      * written them under a longer one, and each costs the target open files. In a compacted topic, a roll would expose records to the cleaner.
+     * After transactions, it would expose those to retention that a younger marker keeps in the source's segment.
      */
     private long segmentMs() {
-        OptionalLong retentionMs = last.isCompacted() ? OptionalLong.empty() : last.retention(RETENTION_MS);
+        OptionalLong retentionMs = last.isCompacted() || transactions ? OptionalLong.empty() : last.retention(RETENTION_MS);
         return Math.max(
                 last.number(SEGMENT_MS),
                 retentionMs.isPresent() ? Math.min(NO_ROLL_MS, retentionMs.getAsLong() / SEGMENTS_PER_RETENTION_MAX) : NO_ROLL_MS);
