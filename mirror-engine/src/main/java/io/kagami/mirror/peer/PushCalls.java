@@ -1,9 +1,9 @@
 package io.kagami.mirror.peer;
 
-import io.kagami.mirror.push.core.Traces;
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.core.PushProgress;
+import io.kagami.mirror.push.core.Traces;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
@@ -136,7 +136,8 @@ public interface PushCalls {
      * @param retention as in a {@link Target}
      * @param compactionLagMs the topic's {@code min.compaction.lag.ms}, or -1 if the push writes no fillers
      */
-    CompletionStage<Outlook> outlook(MirrorPartition partition, long fromOffset, Map<String, String> retention, long compactionLagMs);
+    CompletionStage<Outlook> outlook(
+            MirrorPartition partition, long fromOffset, Map<String, String> retention, long compactionLagMs);
 
     /** @param offset the range's common offset, unless records below it differ or records above it are equal */
     record TailStart(long offset) {}

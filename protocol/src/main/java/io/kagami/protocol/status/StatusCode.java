@@ -1351,8 +1351,8 @@ public enum StatusCode {
     PUSH_TOPIC_TAKEN(
             DIFFERS,
             "another client has created the target's topic before the push could; stop the clients that use it;"
- + " if it is empty, delete it, and create it with {replicas} replicas and the configs ({configs}); otherwise reassign it to that many replicas;"
- + " then repeat the push"),
+                    + " if it is empty, delete it, and create it with {replicas} replicas and the configs ({configs}); otherwise reassign it to that many replicas;"
+                    + " then repeat the push"),
     PUSH_PLAN_OUTDATED(
             DIFFERS,
             "somebody else has changed the configs of the target's topic since the plan, so it was not deleted; repeat the command"),
@@ -1363,13 +1363,9 @@ public enum StatusCode {
             DIFFERS,
             "somebody else has set {configs} on the target, which would alter pushed records; undo that, or end the push with --off and start it again"),
     PUSH_CONFIGS_REFUSED(
-            DIFFERS,
-            "the target refuses {configs}, which the {step} needs: {reason}",
-            Remedy.ALLOW_TARGET_CONFIGS),
+            DIFFERS, "the target refuses {configs}, which the {step} needs: {reason}", Remedy.ALLOW_TARGET_CONFIGS),
     PUSH_UNTIERED(
-            DIFFERS,
-            "the source's topic has tiered storage, which the target refuses: {reason}",
-            Remedy.TIER_TARGET),
+            DIFFERS, "the source's topic has tiered storage, which the target refuses: {reason}", Remedy.TIER_TARGET),
     PUSH_NEEDS_CLEANER(
             DIFFERS,
             "the topic's gaps would become markers, which mislead a search by time and reach some clients as records, because {reason}",

@@ -1,6 +1,5 @@
 package io.kagami.broker.metadata.core;
 
-import io.kagami.mirror.push.core.Traces;
 import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.push.core.Fillers;
 import io.kagami.mirror.push.core.Push;
@@ -11,6 +10,7 @@ import io.kagami.mirror.push.core.TargetMemory.GroupPartition;
 import io.kagami.mirror.push.core.TargetMemory.Recreation;
 import io.kagami.mirror.push.core.TargetMemory.SavedOffset;
 import io.kagami.mirror.push.core.TargetMemory.SeenOffset;
+import io.kagami.mirror.push.core.Traces;
 import io.kagami.protocol.status.Notice;
 import java.util.HashMap;
 import java.util.List;
@@ -82,7 +82,7 @@ final class PushCodec {
         out.int64(progress.verifiedOffset()).int64(progress.confirmedOffset());
         // Requires format 10: the complement of the generation announces the fillers.
         boolean traced = !progress.traces().equals(Traces.NONE);
- boolean filled = traced || !progress.fillers().equals(Fillers.NONE);
+        boolean filled = traced || !progress.fillers().equals(Fillers.NONE);
         out.int32(filled ? ~progress.generation() : progress.generation()).int32(progress.owner());
         out.list(Stream.ofNullable(progress.failure()).toList(), cause -> out.string(cause.code())
                 .strings(cause.values()));
@@ -125,7 +125,12 @@ final class PushCodec {
 
     private static Traces readTraces(ByteReader in) {
         int flags = in.int8();
-        return new Traces((flags & CONTINUED) != 0, (flags & MARKED) != 0, (flags & TRANSACTIONS) != 0, (flags & APPEND_TIMES) != 0, in.int64());
+        return new Traces(
+                (flags & CONTINUED) != 0,
+                (flags & MARKED) != 0,
+                (flags & TRANSACTIONS) != 0,
+                (flags & APPEND_TIMES) != 0,
+                in.int64());
     }
 
     private static void write(ByteWriter out, Fillers fillers) {
@@ -136,7 +141,9 @@ final class PushCodec {
         });
     }
 
-    private static Fillers readFillers(ByteReader in, boolean pending) { return new Fillers(pending,
+    private static Fillers readFillers(ByteReader in, boolean pending) {
+        return new Fillers(
+                pending,
                 in.int64(),
                 in
                         .list(() -> new Fillers.Proof(

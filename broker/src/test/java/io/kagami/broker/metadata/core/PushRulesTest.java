@@ -1,6 +1,5 @@
 package io.kagami.broker.metadata.core;
 
-import io.kagami.mirror.push.core.Traces;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.copy.align.core.CopyBack;
@@ -18,6 +17,7 @@ import io.kagami.mirror.push.core.TargetMemory.GroupPartition;
 import io.kagami.mirror.push.core.TargetMemory.Recreation;
 import io.kagami.mirror.push.core.TargetMemory.SavedOffset;
 import io.kagami.mirror.push.core.TargetMemory.SeenOffset;
+import io.kagami.mirror.push.core.Traces;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;
@@ -109,14 +109,22 @@ class PushRulesTest {
     void tracesAreStoredWithAndWithoutFillers() {
         int epoch = cluster.partition().electedEpoch();
         assertThat(stores(epoch, progress().ownedBy(1, epoch))).isTrue();
-        for (Traces traces : List.of(new Traces(true, false, true, false, -5), new Traces(false, true, true, true, 7))) {
-            assertThat(stores(epoch, progress().with(traces).with(traces.marked() ? Fillers.NONE.begun() : Fillers.NONE))).isTrue();
+        for (Traces traces :
+                List.of(new Traces(true, false, true, false, -5), new Traces(false, true, true, true, 7))) {
+            assertThat(stores(
+                            epoch, progress().with(traces).with(traces.marked() ? Fillers.NONE.begun() : Fillers.NONE)))
+                    .isTrue();
 
-            assertThat(ClusterSnapshot.decode(ClusterSnapshot.encode(cluster.state())).topics().get("t").push()).isEqualTo(topic().push());
+            assertThat(ClusterSnapshot.decode(ClusterSnapshot.encode(cluster.state()))
+                            .topics()
+                            .get("t")
+                            .push())
+                    .isEqualTo(topic().push());
         }
     }
 
-    @Test void fillersAndAHandoverExcludeEachOther() {
+    @Test
+    void fillersAndAHandoverExcludeEachOther() {
         int epoch = cluster.partition().electedEpoch();
         Fillers filled =
                 new Fillers(true, 13, new Fillers.Proof(new Fillers.Range(14, 15), -16, new Fillers.Range(17, 18), 19));

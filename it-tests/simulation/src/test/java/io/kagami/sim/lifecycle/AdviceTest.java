@@ -38,7 +38,6 @@ class AdviceTest {
             Remedy.CHOOSE_WRITER,
             Remedy.NAME_TO_RECOVER,
             Remedy.REVIEW_OR_FORCE_TAIL,
-            
             Remedy.EXCLUDE_OTHER_TOPIC,
             Remedy.RELAY_ANEW);
 

@@ -215,7 +215,9 @@ class FillerTest {
 
     @Test
     void gapsAmongRecordsThatAreTooYoungToCompactGetMarkers() {
-        simulate(1, Map.of("min.compaction.lag.ms", "600000"), world -> assertThat(codes(ok(world.operator.push(TOPIC, Permit.DRY_RUN)))).contains(StatusCode.PUSH_HAS_MARKERS));
+        simulate(1, Map.of("min.compaction.lag.ms", "600000"), world -> assertThat(
+                        codes(ok(world.operator.push(TOPIC, Permit.DRY_RUN))))
+                .contains(StatusCode.PUSH_HAS_MARKERS));
     }
 
     private static void assertPlansMarkers(PushWorld world) {

@@ -1,7 +1,15 @@
 package io.kagami.sim.push;
 
+import static io.kagami.sim.mirror.Operator.ok;
+import static io.kagami.sim.mirror.TargetWorld.TOPIC;
+import static io.kagami.sim.mirror.TargetWorld.codes;
+import static io.kagami.sim.mirror.TargetWorld.refusal;
+import static io.kagami.sim.push.RelayWorld.COMMAND_MS;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.sync.offsets.core.ShareState.Delivery;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.StatusCode;
@@ -15,22 +23,14 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.SimpleRecord;
-import static io.kagami.sim.mirror.Operator.ok;
-import static io.kagami.sim.mirror.TargetWorld.TOPIC;
-import static io.kagami.sim.mirror.TargetWorld.codes;
-import static io.kagami.sim.mirror.TargetWorld.refusal;
-import static io.kagami.sim.push.RelayWorld.COMMAND_MS;
-import static org.assertj.core.api.Assertions.assertThat;
-
-import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.provider.CsvSource;
-import io.kagami.mirror.sync.offsets.core.ShareState.Delivery;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What Kafka's retention, cleaner, replication and clients find in a topic that a buffer has moved. */
@@ -63,15 +63,22 @@ class MovedTopicTest {
     }
 
     private static void put(RelayWorld world, String key, int bytes) {
-        world.log(0).put(new SimpleRecord(world.source.env.wallMs() - 60_000, key.getBytes(StandardCharsets.UTF_8), new byte[bytes]));
+        world.log(0)
+                .put(new SimpleRecord(
+                        world.source.env.wallMs() - 60_000, key.getBytes(StandardCharsets.UTF_8), new byte[bytes]));
     }
 
     private static List<RecordBatch> batches(RelayWorld world) {
-        return world.next.log(TOPIC, 0).history.values().stream().map(SourceLog.Batch::decode).toList();
+        return world.next.log(TOPIC, 0).history.values().stream()
+                .map(SourceLog.Batch::decode)
+                .toList();
     }
 
     private static List<String> receiptCodes(RelayWorld world) {
-        return world.to.receipts().stream().flatMap(receipt -> receipt.differenceCodes().stream()).map(Receipt.Difference::code).toList();
+        return world.to.receipts().stream()
+                .flatMap(receipt -> receipt.differenceCodes().stream())
+                .map(Receipt.Difference::code)
+                .toList();
     }
 
     private static Map<String, String> diff(MirrorResponse plan) {
@@ -100,7 +107,8 @@ class MovedTopicTest {
             move(world);
 
             assertThat(batches(world)).noneMatch(RecordBatch::isControlBatch);
-            assertThat(world.nextTarget.cleaners.segmentBytesMax(world.next.log(TOPIC, 0))).isEqualTo(1 << 20);
+            assertThat(world.nextTarget.cleaners.segmentBytesMax(world.next.log(TOPIC, 0)))
+                    .isEqualTo(1 << 20);
             assertThat(world.next.configs.get(TOPIC)).isEqualTo(world.source.configs.get(TOPIC));
             assertThat(receiptCodes(world)).isEmpty();
         });
@@ -114,7 +122,8 @@ class MovedTopicTest {
             ok(plan(world));
             world.nextTarget.cleaners.dead = true;
             ok(world.to.push(TOPIC));
-            world.mirror.await("the sweep", () -> world.mirror.topic(TOPIC).push().stage() == Push.Stage.SWEEPING);
+            world.mirror.await(
+                    "the sweep", () -> world.mirror.topic(TOPIC).push().stage() == Push.Stage.SWEEPING);
             ok(world.to.pause(TOPIC));
             world.mirror.run(10_000);
             ok(world.to.resume(TOPIC));
@@ -156,7 +165,8 @@ class MovedTopicTest {
         SimpleRecord[] records = new SimpleRecord[100];
         Arrays.fill(records, new SimpleRecord(world.source.env.wallMs(), null, new byte[0]));
         log.appendTransactional(900);
-        log.put(MemoryRecords.withTransactionalRecords(log.end, Compression.NONE, 900, (short) 0, 1, log.epoch, records));
+        log.put(MemoryRecords.withTransactionalRecords(
+                log.end, Compression.NONE, 900, (short) 0, 1, log.epoch, records));
         log.endTransaction(900, false);
     }
 
@@ -196,7 +206,9 @@ class MovedTopicTest {
                 world.log(0).appendTransactional(900);
                 world.log(0).endTransaction(900, true);
             }
-            assertThat(codes(ok(plan(world)))).contains(StatusCode.PUSH_HAS_MARKERS).doesNotContain(StatusCode.PUSH_TIMESTAMP_TYPE);
+            assertThat(codes(ok(plan(world))))
+                    .contains(StatusCode.PUSH_HAS_MARKERS)
+                    .doesNotContain(StatusCode.PUSH_TIMESTAMP_TYPE);
             ok(world.to.push(TOPIC));
             assertThat(world.nextTarget.configs(TOPIC)).containsEntry("segment.ms", "315360000000");
 
@@ -209,7 +221,8 @@ class MovedTopicTest {
     @Test
     void appendTimesAreNamed() {
         simulate(Map.of(), world -> {
-            MemoryRecords batch = MemoryRecords.withRecords(0L, Compression.NONE, world.log(0).epoch, new SimpleRecord(1, new byte[1]));
+            MemoryRecords batch = MemoryRecords.withRecords(
+                    0L, Compression.NONE, world.log(0).epoch, new SimpleRecord(1, new byte[1]));
             batch.batches().iterator().next().setMaxTimestamp(TimestampType.LOG_APPEND_TIME, world.source.env.wallMs());
             world.log(0).put(batch);
             assertThat(codes(ok(plan(world)))).contains(StatusCode.PUSH_TIMESTAMP_TYPE);
@@ -250,14 +263,19 @@ class MovedTopicTest {
             ok(world.to.push(TOPIC));
             world.awaitRelayed();
 
-            assertThat(batches(world)).hasSizeLessThan(100).filteredOn(batch -> batch.lastOffset() >= 180).hasSize(20).allMatch(batch -> batch.countOrNull() == 1);
+            assertThat(batches(world))
+                    .hasSizeLessThan(100)
+                    .filteredOn(batch -> batch.lastOffset() >= 180)
+                    .hasSize(20)
+                    .allMatch(batch -> batch.countOrNull() == 1);
         });
     }
 
     @Test
     void aPolicyThatCapsMessagesGetsALowerLimit() {
         simulate(Map.of(), world -> {
-            world.nextTarget.policy = configs -> Long.parseLong(configs.getOrDefault("max.message.bytes", "0")) <= 10 << 20;
+            world.nextTarget.policy =
+                    configs -> Long.parseLong(configs.getOrDefault("max.message.bytes", "0")) <= 10 << 20;
             put(world, "a", 1);
             ok(plan(world));
 
@@ -308,7 +326,9 @@ class MovedTopicTest {
             world.next.configs.put(TOPIC, new TreeMap<>(Map.of("retention.ms", "31536000000")));
 
             assertThat(diff(plan(world)))
-                    .containsEntry("changes", "retention.ms from 31536000000 to 604800000, segment.bytes from 1073741824 to 1048576")
+                    .containsEntry(
+                            "changes",
+                            "retention.ms from 31536000000 to 604800000, segment.bytes from 1073741824 to 1048576")
                     .containsEntry("omitted", "segment.bytes=100000 (the target's minimum is 1048576)");
         });
     }
@@ -328,11 +348,13 @@ class MovedTopicTest {
     void aQuotaOfTheTargetIsShown() {
         simulate(Map.of(), world -> {
             IntStream.range(0, 40).forEach(record -> put(world, "a", 100_000));
-            world.next.intercept = (request, response) -> response instanceof ProduceResponseData produced ? produced.setThrottleTimeMs(20_000) : response;
+            world.next.intercept = (request, response) ->
+                    response instanceof ProduceResponseData produced ? produced.setThrottleTimeMs(20_000) : response;
             ok(plan(world));
             ok(world.to.push(TOPIC));
 
-            assertThat(world.poll(() -> codes(world.pushed().get(0).notes()).contains(StatusCode.PUSH_QUOTA))).isTrue();
+            assertThat(world.poll(() -> codes(world.pushed().get(0).notes()).contains(StatusCode.PUSH_QUOTA)))
+                    .isTrue();
         });
     }
 

@@ -87,7 +87,7 @@ final class RelaySwarm {
         if (mix.buffer()) {
             world.mirror.configs.put("fetch.response.max.bytes", "20000");
             world.mirror.auditor.always(this::checkBuffer);
- world.nextTarget.cleaners.enable(true);
+            world.nextTarget.cleaners.enable(true);
         }
     }
 

@@ -63,7 +63,8 @@ final class TargetFillers {
                 world.mirror.auditor.require(
                         filler < 0 || activeOffset <= filler + 1,
                         Invariant.SAME_TREATMENT,
-                        () -> "A sweep compacts up to offset " + activeOffset + ", but the last filler is at " + filler);
+                        () -> "A sweep compacts up to offset " + activeOffset + ", but the last filler is at "
+                                + filler);
             };
         }
         world.target.cleaners.afterPass = log -> {
@@ -107,7 +108,9 @@ final class TargetFillers {
         long last = -1;
         for (SourceLog.Batch batch : log.history.values()) {
             for (org.apache.kafka.common.record.internal.Record record : batch.decode()) {
-                if (record.offset() >= log.start && Stream.of(record.headers()).anyMatch(header -> header.key().equals("kagami.filler"))) {
+                if (record.offset() >= log.start
+                        && Stream.of(record.headers())
+                                .anyMatch(header -> header.key().equals("kagami.filler"))) {
                     last = record.offset();
                 }
             }

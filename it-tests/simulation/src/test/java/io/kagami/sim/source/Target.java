@@ -1,6 +1,5 @@
 package io.kagami.sim.source;
 
-import java.util.function.Predicate;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -12,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -48,9 +48,9 @@ public final class Target {
     /** Sees each request but Fetch before it is served, and decides its fault. It must not wait. */
     public Function<ApiMessage, WriteFault> faults = request -> WriteFault.NONE;
     /** Decides on a topic's overrides, when it is created and when they are changed. */
- public Predicate<Map<String, String>> policy = overrides -> true;
+    public Predicate<Map<String, String>> policy = overrides -> true;
 
- /** The probability that the expiry of producer state has run since that state was last used. */
+    /** The probability that the expiry of producer state has run since that state was last used. */
     public double expiryChecks;
 
     /** What DescribeTransactions returns, by transactional ID. */

@@ -221,7 +221,8 @@ record TargetApis(Source source, Target target, int self) {
 
     private boolean isValid(Map<String, String> overrides) {
         ToLongFunction<String> value = key -> Long.parseLong(overrides.getOrDefault(key, source.defaults.get(key)));
-        return source.defaults.keySet().containsAll(overrides.keySet()) && target.policy.test(overrides)
+        return source.defaults.keySet().containsAll(overrides.keySet())
+                && target.policy.test(overrides)
                 && value.applyAsLong("min.compaction.lag.ms") <= value.applyAsLong("max.compaction.lag.ms");
     }
 

@@ -20,9 +20,9 @@ public final class TargetCleaners {
     public int followerDelayMsMax = 3_000;
 
     /** Runs before each pass over a log, with the offset of its active segment. */
- public ObjLongConsumer<SourceLog> beforePass = (log, activeOffset) -> {};
+    public ObjLongConsumer<SourceLog> beforePass = (log, activeOffset) -> {};
 
- /** Runs after each pass over a log. */
+    /** Runs after each pass over a log. */
     public Consumer<SourceLog> afterPass = log -> {};
 
     private final Source source;
@@ -33,7 +33,7 @@ public final class TargetCleaners {
     private static final class Segments {
         long activeOffset;
         long cleanedOffset;
- long segmentBytesMax;
+        long segmentBytesMax;
 
         /** By broker, the log as it was before the last pass. */
         final Map<Integer, SourceLog> uncleaned = new TreeMap<>();
@@ -65,7 +65,9 @@ public final class TargetCleaners {
     }
 
     void beforeAppend(String topic, SourceLog log, int bytes) {
-        of(log).segmentBytesMax = Math.max(of(log).segmentBytesMax, Long.parseLong(source.target.configs(topic).get("segment.bytes")));
+        of(log).segmentBytesMax = Math.max(
+                of(log).segmentBytesMax,
+                Long.parseLong(source.target.configs(topic).get("segment.bytes")));
         long segmentBytes =
                 started ? Long.parseLong(source.target.configs(topic).get("segment.bytes")) : UNREACHED_BYTES;
         if (segmentBytes < UNREACHED_BYTES
@@ -95,7 +97,7 @@ public final class TargetCleaners {
             return;
         }
         beforePass.accept(log, segments.activeOffset);
- SourceLog before = log.copy();
+        SourceLog before = log.copy();
         for (int broker : source.nodes.keySet()) {
             if (broker != log.leader && segments.uncleaned.putIfAbsent(broker, before) == null) {
                 source.env.after(

@@ -1,6 +1,10 @@
 package io.kagami.mirror.push.coordinator;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.push.coordinator.TargetTopics.Template;
+import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
 import io.kagami.mirror.push.core.ConfigChanges;
 import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.mirror.push.core.TargetConfigs;
@@ -11,9 +15,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import static java.util.concurrent.CompletableFuture.completedFuture;
-import io.kagami.mirror.push.coordinator.TargetTopics.Template;
-import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
 
 /**
  * Asks the target whether it accepts the config changes of a push, and changes nothing. Kafka validates no change of a missing topic, but applies the
@@ -41,7 +42,10 @@ record ConfigTrial(TargetTopics topics, Topic topic, int partitions, Template te
         Map<String, String> change = PushConfigs.forMessages(template.configs(), first);
         return limits.size() == 1 || change.isEmpty()
                 ? completedFuture(first)
-                : refusalOf(change).thenCompose(refusal -> refusal.isEmpty() ? completedFuture(first) : firstAllowed(limits.subList(1, limits.size())));
+                : refusalOf(change)
+                        .thenCompose(refusal -> refusal.isEmpty()
+                                ? completedFuture(first)
+                                : firstAllowed(limits.subList(1, limits.size())));
     }
 
     /** @param after the topic's configs after the handover */
@@ -56,7 +60,8 @@ record ConfigTrial(TargetTopics topics, Topic topic, int partitions, Template te
         return messageBytes(push).thenCompose(messageBytes -> {
             Map<String, String> ofPush = push.forPush(original, messageBytes);
             TargetConfigs pushed = original.with(ofPush, original);
-            Map<String, String> ofHandover = new ConfigChanges(push, List.of()).remembering(ofPush).afterHandover(pushed);
+            Map<String, String> ofHandover =
+                    new ConfigChanges(push, List.of()).remembering(ofPush).afterHandover(pushed);
             // The topic does not have the push's overrides yet, so those that stay are validated again.
             Map<String, String> both = new TreeMap<>(ofPush);
             both.putAll(ofHandover);
@@ -71,14 +76,16 @@ record ConfigTrial(TargetTopics topics, Topic topic, int partitions, Template te
     private CompletableFuture<Void> requireTiering(Map<String, String> ofPush) {
         return !ofPush.containsKey(Offloading.ENABLE)
                 ? completedFuture(null)
-                : refusalOf(Map.of(Offloading.ENABLE, "true")).thenAccept(refusal -> refusal.ifPresent(reason -> {
-                    throw new Halt(StatusCode.PUSH_UNTIERED.of(reason));
-                }));
+                : refusalOf(Map.of(Offloading.ENABLE, "true"))
+                        .thenAccept(refusal -> refusal.ifPresent(reason -> {
+                            throw new Halt(StatusCode.PUSH_UNTIERED.of(reason));
+                        }));
     }
 
     private CompletableFuture<Void> require(Map<String, String> changes, String step) {
-        return refusalOf(changes).thenAccept(refusal -> refusal.ifPresent(reason -> {
-            throw new Halt(StatusCode.PUSH_CONFIGS_REFUSED.of(TargetConfigs.describe(changes), step, reason));
-        }));
+        return refusalOf(changes)
+                .thenAccept(refusal -> refusal.ifPresent(reason -> {
+                    throw new Halt(StatusCode.PUSH_CONFIGS_REFUSED.of(TargetConfigs.describe(changes), step, reason));
+                }));
     }
 }

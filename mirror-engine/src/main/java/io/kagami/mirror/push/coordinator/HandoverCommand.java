@@ -197,7 +197,7 @@ final class HandoverCommand implements Runnable {
                 })
                 .thenCompose(configs -> {
                     Map<String, String> changes = peers.configChanges(topic).afterHandover(configs);
-return peers.topics().alter(topic.name(), changes, true).thenRun(() -> {
+                    return peers.topics().alter(topic.name(), changes, true).thenRun(() -> {
                         operation.advance(State.CHECKING, 0, notices.size());
                         notices.get(topic.name()).addAll(peers.foreignConfigs(topic, configs));
                         if (!changes.isEmpty()) {

@@ -1,7 +1,5 @@
 package io.kagami.mirror.push.coordinator;
 
-import io.kagami.mirror.push.core.Traces;
-import java.util.function.Function;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
@@ -16,6 +14,7 @@ import io.kagami.mirror.ports.RetainedRecords.Range;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.push.coordinator.core.HandoverState;
 import io.kagami.mirror.push.core.PushProgress;
+import io.kagami.mirror.push.core.Traces;
 import io.kagami.mirror.sync.offsets.core.SyncedOffset;
 import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.MirrorOperation;
@@ -27,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -132,7 +132,10 @@ record HandoverEnd(PushPeers peers, PushedTopic topic) {
         List<Notice> differences = Stream.of(
                         PushResults.naming(StatusCode.HANDOVER_OFFSETS_DIFFER, different),
                         notices.stream(),
-                        Traces.notices(topic.push().partitions().stream().map(PushProgress::traces).toList()).stream())
+                        Traces.notices(topic.push().partitions().stream()
+                                        .map(PushProgress::traces)
+                                        .toList())
+                                .stream())
                 .flatMap(Function.identity())
                 .toList();
         boolean forced = peers.mirror().cluster().operations().of(peers.mirror().name()).stream()

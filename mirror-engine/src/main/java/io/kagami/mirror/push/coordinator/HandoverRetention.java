@@ -1,17 +1,16 @@
 package io.kagami.mirror.push.coordinator;
 
-import io.kagami.mirror.peer.PushCalls;
-import io.kagami.mirror.push.core.Traces;
-import org.apache.kafka.common.TopicPartition;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.core.TargetConfigs;
+import io.kagami.mirror.push.core.Traces;
 import io.kagami.mirror.source.SourceSizes;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
@@ -25,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.TopicConfig;
 
 /** Finds the records that the target would delete under the configs of a handover. Used on the mirror's loop only. */
@@ -43,7 +43,7 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
 
     /** The obstacle that {@code --accept-config} overrides. */
     private Optional<Notice> acceptable() {
-        
+
         DestinationConfigs local = peers.localConfigs(topic.name());
         if (local.value(TopicConfig.CLEANUP_POLICY_CONFIG).isEmpty()) {
             // The target would be left without a policy too.
@@ -86,15 +86,17 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
         OptionalLong limit = peers.configs(topic).last().sizeLimit();
         List<MirrorPartition> inflated = limit.isEmpty() || isAccepted()
                 ? List.of()
-                : topic.partitions().stream().filter(id -> traces(id).inflate(limit.getAsLong()) || hasUncountedMarkers()).toList();
+                : topic.partitions().stream()
+                        .filter(id -> traces(id).inflate(limit.getAsLong()) || hasUncountedMarkers())
+                        .toList();
         if (inflated.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
         return SourceSizes.ofPartitions(peers.client().cluster(), topic.name()).thenAccept(sizes -> {
             for (MirrorPartition id : inflated) {
                 long bytes = sizes.getOrDefault(new TopicPartition(id.topic(), id.partition()), 0L);
-if (bytes > limit.getAsLong()) {
-throw new Halt(StatusCode.PUSH_EXCEEDS_RETENTION.of(id.partition(), bytes, limit.getAsLong()));
+                if (bytes > limit.getAsLong()) {
+                    throw new Halt(StatusCode.PUSH_EXCEEDS_RETENTION.of(id.partition(), bytes, limit.getAsLong()));
                 }
             }
         });

@@ -1,27 +1,26 @@
 package io.kagami.mirror.push.coordinator;
 
-import io.kagami.mirror.core.Feature;
-import io.kagami.mirror.peer.CoordinatorCalls;
-import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.mirror.push.core.ConfigChanges;
-import io.kagami.mirror.push.core.PushConfigs;
-import java.util.function.ToLongFunction;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.failover.tail.Tails;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.operation.RejoinGate;
+import io.kagami.mirror.peer.CoordinatorCalls;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.Leadership;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.core.ConfigChanges;
+import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.mirror.push.core.TargetMemory;
@@ -45,6 +44,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -112,15 +112,23 @@ record PushPeers(
 
     /** Of a topic that the target has. */
     ConfigTrial trial(TargetTopics.Topic found, TargetConfigs configs) {
-        return new ConfigTrial(topics(), found, found.partitions(), new TargetTopics.Template(found.replicas(), configs));
+        return new ConfigTrial(
+                topics(), found, found.partitions(), new TargetTopics.Template(found.replicas(), configs));
     }
 
     /** Empty until all nodes have format 11. See {@link PushCalls#outlook}. */
-    CompletableFuture<List<PushCalls.Outlook>> outlooks(LocalTopic topic, ToLongFunction<MirrorPartition> from, Map<String, String> retention, long compactionLagMs) {
+    CompletableFuture<List<PushCalls.Outlook>> outlooks(
+            LocalTopic topic,
+            ToLongFunction<MirrorPartition> from,
+            Map<String, String> retention,
+            long compactionLagMs) {
         return flow().each(
-                mirror.cluster().supports(Feature.FORMAT_11) ? mirror.partitionsOf(topic) : List.<MirrorPartition>of(),
-                PARTITIONS_AT_ONCE,
-                id -> atLeader(id, leader -> leader.outlook(id, from.applyAsLong(id), retention, compactionLagMs)));
+                        mirror.cluster().supports(Feature.FORMAT_11)
+                                ? mirror.partitionsOf(topic)
+                                : List.<MirrorPartition>of(),
+                        PARTITIONS_AT_ONCE,
+                        id -> atLeader(
+                                id, leader -> leader.outlook(id, from.applyAsLong(id), retention, compactionLagMs)));
     }
 
     /** A push keeps the batches that share groups have yet to consume, so it gives the mirror of a relayed topic some time to find them. */
@@ -129,15 +137,19 @@ record PushPeers(
             return completedFuture(null);
         }
         return flow().retry(RETRY_MS, () -> flow().within(
-                RETRY_MS,
-                flow().on(nodes.on(mirror.leadership().coordinator(topic.mirror()), CoordinatorCalls.class, topic.mirror(), WORK_TIMEOUT_MS).awaitOffsets(topic.name())),
-                null));
+                        RETRY_MS,
+                        flow().on(nodes.on(
+                                        mirror.leadership().coordinator(topic.mirror()),
+                                        CoordinatorCalls.class,
+                                        topic.mirror(),
+                                        WORK_TIMEOUT_MS)
+                                .awaitOffsets(topic.name())),
+                        null));
     }
 
     /** Names what somebody else has set on the target during the push. */
     List<Notice> foreignConfigs(PushedTopic topic, TargetConfigs current) {
-        Map<String, String> changed =
-                configChanges(topic).byOthers(current);
+        Map<String, String> changed = configChanges(topic).byOthers(current);
         return changed.isEmpty()
                 ? List.of()
                 : List.of(StatusCode.PUSH_CONFIGS_CHANGED.of(TargetConfigs.describe(changed)));

@@ -1,10 +1,5 @@
 package io.kagami.mirror.push.coordinator;
 
-import io.kagami.mirror.push.core.ConfigChanges;
-import io.kagami.mirror.push.core.ConfigDiff;
-import io.kagami.mirror.push.core.FinalConfigs;
-import io.kagami.mirror.push.core.PushConfigs;
-import io.kagami.mirror.push.core.Traces;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
@@ -21,13 +16,18 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.coordinator.TargetReaders.Readers;
 import io.kagami.mirror.push.coordinator.TargetTopics.Template;
 import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
+import io.kagami.mirror.push.core.ConfigChanges;
+import io.kagami.mirror.push.core.ConfigDiff;
+import io.kagami.mirror.push.core.FinalConfigs;
 import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.mirror.push.core.TargetMemory.GroupPartition;
 import io.kagami.mirror.push.core.TargetMemory.Recreation;
 import io.kagami.mirror.push.core.TargetMemory.SavedOffset;
 import io.kagami.mirror.push.core.TargetMemory.SeenOffset;
+import io.kagami.mirror.push.core.Traces;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
@@ -161,7 +161,7 @@ final class PushPlan {
             return (target.exists() ? inspectExisting() : inspectNew())
                     .thenCompose(inspected -> measureRoundTrip())
                     .thenRun(this::addCosts)
-.thenCompose(costed -> inspectResult())
+                    .thenCompose(costed -> inspectResult())
                     .thenCompose(inspected -> inspectGroups())
                     .exceptionally(failure -> {
                         if (!(Causes.of(failure) instanceof Halt halt)) {
@@ -195,9 +195,7 @@ final class PushPlan {
     private boolean mayBeUnrelated() {
         boolean unproven = logs.stream().anyMatch(log -> log.endOffset() > 0)
                 && (!continues || logs.stream().allMatch(TargetLog::isEmpty));
-        return earlier.isEmpty()
-                && interrupted.isEmpty()
-                && (unproven || recreates);
+        return earlier.isEmpty() && interrupted.isEmpty() && (unproven || recreates);
     }
 
     private CompletableFuture<Void> inspectNew() {
@@ -206,7 +204,9 @@ final class PushPlan {
                     Errors.TOPIC_ALREADY_EXISTS.code(), "the topic is being created or deleted on the target"));
             template = interrupted.isPresent()
                     ? orSaved(defaults.replicas(), defaults.configs())
-                    : durable(defaults.replicas(), finalConfigs(defaults.configs()).forNewTopic());
+                    : durable(
+                            defaults.replicas(),
+                            finalConfigs(defaults.configs()).forNewTopic());
             Map<String, String> overrides = template.configs().overrides();
             notices.add(StatusCode.PUSH_CREATES
                     .of(local.partitions(), template.replicas())
@@ -256,12 +256,11 @@ final class PushPlan {
         return peers.topics()
                 .configs(local.name(), target.controller())
                 .thenCompose(configs -> {
-                    
                     described = configs;
                     template = orSaved(
                             isReplaced() ? enoughReplicas(target.replicas()) : target.replicas(),
                             earlier.map(push -> withoutPush(configs, push)).orElse(configs));
-return peers.logsOf(target);
+                    return peers.logsOf(target);
                 })
                 .thenCompose(first -> {
                     logs = first;
@@ -288,9 +287,12 @@ return peers.logsOf(target);
 
     /** A push that has not restored the configs still knows the real ones. */
     private TargetConfigs withoutPush(TargetConfigs configs, Push push) {
-        PushConfigs ofPush = push.configs(peers.localConfigs(local.name()), local.role().isMirrored());
+        PushConfigs ofPush =
+                push.configs(peers.localConfigs(local.name()), local.role().isMirrored());
         return push.isActive() || ofPush.mayHaveLeft(configs)
-                ? configs.with(new ConfigChanges(ofPush, push.memory().carriedOver()).afterPush(configs), push.target().configs())
+                ? configs.with(
+                        new ConfigChanges(ofPush, push.memory().carriedOver()).afterPush(configs),
+                        push.target().configs())
                 : configs;
     }
 
@@ -365,11 +367,15 @@ return peers.logsOf(target);
     }
 
     private CompletableFuture<Void> survey() {
-        boolean pushedAll = recreates || logs.stream().allMatch(TargetLog::isEmpty) || earlier.filter(Push::isAllPushed).isPresent();
-        return new TargetCleaner(peers).obstacle(trial(), sweepingConfigs(), pushedAll).thenCompose(obstacle -> {
-            noFillers = obstacle.orElse(null);
-            return surveyPartitions();
-        });
+        boolean pushedAll = recreates
+                || logs.stream().allMatch(TargetLog::isEmpty)
+                || earlier.filter(Push::isAllPushed).isPresent();
+        return new TargetCleaner(peers)
+                .obstacle(trial(), sweepingConfigs(), pushedAll)
+                .thenCompose(obstacle -> {
+                    noFillers = obstacle.orElse(null);
+                    return surveyPartitions();
+                });
     }
 
     private CompletableFuture<Void> surveyPartitions() {
@@ -518,17 +524,23 @@ return peers.logsOf(target);
     }
 
     private FinalConfigs finalConfigs(TargetConfigs original) {
-        return new FinalConfigs(original, peers.localConfigs(local.name()), local.role().isMirrored());
+        return new FinalConfigs(
+                original, peers.localConfigs(local.name()), local.role().isMirrored());
     }
 
     /** The fillers of an earlier push are padded for its size. */
     private PushConfigs sweepingConfigs() {
         FinalConfigs last = finalConfigs(template.configs());
-        return new PushConfigs(last, earlier.filter(push -> push.hasFillers() && !recreates).map(push -> push.target().sealBytes()).orElse(PushConfigs.sealBytes(last)));
+        return new PushConfigs(
+                last,
+                earlier.filter(push -> push.hasFillers() && !recreates)
+                        .map(push -> push.target().sealBytes())
+                        .orElse(PushConfigs.sealBytes(last)));
     }
 
     PushConfigs configs() {
-        return (noFillers == null ? sweepingConfigs() : new PushConfigs(finalConfigs(template.configs()), 0)).after(traces);
+        return (noFillers == null ? sweepingConfigs() : new PushConfigs(finalConfigs(template.configs()), 0))
+                .after(traces);
     }
 
     private ConfigTrial trial() {
@@ -545,9 +557,13 @@ return peers.logsOf(target);
                 .thenCompose(outlooks -> {
                     traces = outlooks.stream().map(PushCalls.Outlook::traces).toList();
                     notices.addAll(Traces.notices(traces));
-                    HandoverRetention.excess(outlooks, last.sizeLimit()).ifPresent((acceptsConfigs ? notices : refusals)::add);
+                    HandoverRetention.excess(outlooks, last.sizeLimit())
+                            .ifPresent((acceptsConfigs ? notices : refusals)::add);
                     if (outlooks.stream().anyMatch(PushCalls.Outlook::gaps) && needsFillers(last)) {
-                        refusals.add(StatusCode.PUSH_NEEDS_CLEANER.of(noFillers == null ? "the records before them are younger than min.compaction.lag.ms" : noFillers.reason()));
+                        refusals.add(StatusCode.PUSH_NEEDS_CLEANER.of(
+                                noFillers == null
+                                        ? "the records before them are younger than min.compaction.lag.ms"
+                                        : noFillers.reason()));
                     }
                     return trial().run(configs());
                 })
@@ -591,9 +607,9 @@ return peers.logsOf(target);
         if (cost.leading() > 0) {
             needed.add(AclOperation.DELETE);
         }
-        }
+    }
 
-boolean isRefused() {
+    boolean isRefused() {
         return !refusals.isEmpty();
     }
 
@@ -652,11 +668,14 @@ boolean isRefused() {
 
     /** The push's configs depend on the transactions that the plan has found. */
     List<PushProgress> starts() {
-        return IntStream.range(0, surveys.size()).mapToObj(number -> {
-            PushProgress start = surveys.get(number).start();
-            boolean transactions = !traces.isEmpty() && traces.get(number).transactions();
-            return start.with(start.traces().plus(new Traces(false, false, transactions, false, 0)));
-        }).toList();
+        return IntStream.range(0, surveys.size())
+                .mapToObj(number -> {
+                    PushProgress start = surveys.get(number).start();
+                    boolean transactions =
+                            !traces.isEmpty() && traces.get(number).transactions();
+                    return start.with(start.traces().plus(new Traces(false, false, transactions, false, 0)));
+                })
+                .toList();
     }
 
     void add(Notice notice) {

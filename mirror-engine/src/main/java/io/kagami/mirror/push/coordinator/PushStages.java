@@ -1,7 +1,5 @@
 package io.kagami.mirror.push.coordinator;
 
-import io.kagami.mirror.push.core.ConfigChanges;
-import io.kagami.mirror.push.core.PushConfigs;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -15,10 +13,10 @@ import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
+import io.kagami.mirror.push.core.ConfigChanges;
 import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.mirror.push.core.TargetConfigs;
-import io.kagami.mirror.push.core.TargetMemory;
-import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.Notice;
@@ -201,9 +199,7 @@ final class PushStages {
         return unlessDeleted(
                 topic,
                 found -> apply(
-                        topic,
-                        found,
-                        configs -> peers.configChanges(topic).afterPush(configs)));
+                        topic, found, configs -> peers.configChanges(topic).afterPush(configs)));
     }
 
     /** A topic that no broker has any more has no configs to change, and its partitions' leaders fail the push. One broker alone may have outdated metadata. */
@@ -223,8 +219,10 @@ final class PushStages {
         }
         PushConfigs checked = peers.configs(topic);
         return peers.targetOf(topic)
-                .thenCompose(found -> apply(topic, found, configs -> new ConfigChanges(checked, peers.memory(topic.name()).carriedOver()).afterHandover(configs)))
-.whenComplete((restored, failure) -> {
+                .thenCompose(found -> apply(topic, found, configs -> new ConfigChanges(
+                                checked, peers.memory(topic.name()).carriedOver())
+                        .afterHandover(configs)))
+                .whenComplete((restored, failure) -> {
                     busy.remove(topic.name());
                     advance(topic.name());
                 });
@@ -243,8 +241,12 @@ final class PushStages {
         boolean harmless = push.stage().isReadOnly()
                 || (push.stage() == Push.Stage.PREPARING
                         && push.target().sealBytes() == 0
-                        && Collections.disjoint(peers.configs(topic).forPush(push.target().configs(), 0).keySet(), PushConfigs.ALTERING_RECORDS));
-return harmless ? peers.mirror().options().pauseMs(CONFIG_DELAY_MS) : CONFIG_DELAY_MS;
+                        && Collections.disjoint(
+                                peers.configs(topic)
+                                        .forPush(push.target().configs(), 0)
+                                        .keySet(),
+                                PushConfigs.ALTERING_RECORDS));
+        return harmless ? peers.mirror().options().pauseMs(CONFIG_DELAY_MS) : CONFIG_DELAY_MS;
     }
 
     /** Completes when every broker has the configs. */
@@ -255,15 +257,20 @@ return harmless ? peers.mirror().options().pauseMs(CONFIG_DELAY_MS) : CONFIG_DEL
                 .thenApply(changes)
                 .thenCompose(wanted -> remember(topic, wanted)
                         // A deposed coordinator must not change the configs of a topic that has moved on.
-                        .thenCompose(stored -> peers.flow().on(peers.mirror().leadership().catchUp()))
+                        .thenCompose(stored ->
+                                peers.flow().on(peers.mirror().leadership().catchUp()))
                         .thenCompose(current -> {
-                            if (peers.mirror().pushed(topic.name()).filter(now -> now.push().index() == topic.push().index()).isEmpty()) {
+                            if (peers.mirror()
+                                    .pushed(topic.name())
+                                    .filter(now ->
+                                            now.push().index() == topic.push().index())
+                                    .isEmpty()) {
                                 throw new Halt(StatusCode.SUPERSEDED.of());
                             }
                             return target.alter(topic.name(), wanted, false);
                         }))
                 .thenCompose(altered -> peers.flow().delay(configDelayMs(topic)))
-.thenCompose(later -> Tasks.all(found.brokers().stream()
+                .thenCompose(later -> Tasks.all(found.brokers().stream()
                         .map(broker -> target.configs(topic.name(), broker))
                         .toList()))
                 .thenAccept(all -> all.stream()

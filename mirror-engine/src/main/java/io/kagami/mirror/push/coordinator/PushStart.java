@@ -23,7 +23,6 @@ import io.kagami.mirror.push.core.TargetMemory.GroupPartition;
 import io.kagami.mirror.push.core.TargetMemory.Recreation;
 import io.kagami.mirror.push.core.TargetMemory.SeenOffset;
 import io.kagami.mirror.status.TargetLog;
-import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.StatusCode;
 import java.util.HashMap;
@@ -326,14 +325,13 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
 
     private CompletableFuture<Void> store(PushPlan plan, Readers readers) {
         TargetConfigs configs = plan.template().configs();
-        
+
         CompletableFuture<Long> producerId = plan.earlier()
                 .map(push -> completedFuture(push.target().producerId()))
                 .orElseGet(peers.topics()::newProducerId);
         CompletableFuture<Long> expiryMs =
                 peers.topics().producerExpiryMs(plan.target().controller());
-        return CompletableFuture.allOf(
-                        producerId, expiryMs, peers.awaitSourceGroups(local))
+        return CompletableFuture.allOf(producerId, expiryMs, peers.awaitSourceGroups(local))
                 .thenCompose(valid -> {
                     requireUnchanged();
                     Optional<Push> before =

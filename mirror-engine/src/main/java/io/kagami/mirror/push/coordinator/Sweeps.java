@@ -1,15 +1,14 @@
 package io.kagami.mirror.push.coordinator;
 
-import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.Push.Stage;
+import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.mirror.source.TargetReplicas;
 import io.kagami.mirror.status.PushStatus;
-import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -71,8 +70,7 @@ final class Sweeps {
         return switch (push.stage()) {
             case MEASURING ->
                 requireInSync(topic)
-                        .thenCompose(inSync -> configure(
-                                topic, peers.configs(topic)::forSeal))
+                        .thenCompose(inSync -> configure(topic, peers.configs(topic)::forSeal))
                         .thenCompose(set -> change(topic, Stage.SEALING));
             // From here on the cleaner may run, which any later stage allows for.
             case SEALING ->
@@ -94,8 +92,14 @@ final class Sweeps {
                         ? pause()
                         : peers.targetOf(topic)
                                 .thenCompose(found -> new TargetCleaner(peers)
-                                        .obstacle(peers.trial(found, topic.push().target().configs()), peers.configs(topic), topic.push().isAllPushed()))
-                                .thenAccept(obstacle -> obstacle.ifPresent(cause -> { throw new Refused(Errors.INVALID_CONFIG.code(), cause.reason());
+                                        .obstacle(
+                                                peers.trial(
+                                                        found,
+                                                        topic.push().target().configs()),
+                                                peers.configs(topic),
+                                                topic.push().isAllPushed()))
+                                .thenAccept(obstacle -> obstacle.ifPresent(cause -> {
+                                    throw new Refused(Errors.INVALID_CONFIG.code(), cause.reason());
                                 }))
                                 .thenCompose(possible -> requireInSync(topic))
                                 .thenCompose(inSync -> change(topic, Stage.MEASURING)));

@@ -1,12 +1,10 @@
 package io.kagami.mirror.push.coordinator;
 
-import io.kagami.mirror.push.core.PushConfigs;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.core.Feature;
-import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
+import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.mirror.push.core.TargetConfigs;
-import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.platform.Tasks;
 import java.util.List;
@@ -32,16 +30,24 @@ record TargetCleaner(PushPeers peers) {
     CompletableFuture<Optional<Obstacle>> obstacle(ConfigTrial trial, PushConfigs configs, boolean pushedAll) {
         List<Integer> brokers = trial.topic().brokers();
         if (!PushConfigs.toleratesSweep(configs.last(), pushedAll)) {
-            return completedFuture(Optional.of(new Obstacle("the topic must be compacted on both clusters, and the target's records with no longer min.compaction.lag.ms")));
-        } else if (!peers.mirror().cluster().supports(configs.last().compactionLagMs() > 0 ? Feature.FORMAT_11 : Feature.FILLERS)) {
+            return completedFuture(
+                    Optional.of(
+                            new Obstacle(
+                                    "the topic must be compacted on both clusters, and the target's records with no longer min.compaction.lag.ms")));
+        } else if (!peers.mirror()
+                .cluster()
+                .supports(configs.last().compactionLagMs() > 0 ? Feature.FORMAT_11 : Feature.FILLERS)) {
             return completedFuture(Optional.of(new Obstacle("not all nodes are upgraded")));
         }
-        return isKagami(brokers.get(0)).thenCompose(kagami -> kagami
-                ? completedFuture(Optional.of(KAGAMI))
-                : Tasks.all(brokers.stream().map(this::ofBroker).toList())
-                        .thenApply(all -> all.stream().flatMap(Optional::stream).findFirst())
-                        .thenCompose(found -> found.isPresent() ? completedFuture(found) : ofConfigs(trial, configs))
-                        .thenApply(found -> found.map(Obstacle::new)));
+        return isKagami(brokers.get(0))
+                .thenCompose(kagami -> kagami
+                        ? completedFuture(Optional.of(KAGAMI))
+                        : Tasks.all(brokers.stream().map(this::ofBroker).toList())
+                                .thenApply(all ->
+                                        all.stream().flatMap(Optional::stream).findFirst())
+                                .thenCompose(
+                                        found -> found.isPresent() ? completedFuture(found) : ofConfigs(trial, configs))
+                                .thenApply(found -> found.map(Obstacle::new)));
     }
 
     private CompletableFuture<Optional<String>> ofBroker(int broker) {
@@ -74,7 +80,8 @@ record TargetCleaner(PushPeers peers) {
             changes.putAll(configs.forSeal(original));
             changes.putAll(PushConfigs.forMessages(original, messageBytes));
             return trial.refusalOf(changes)
-                    .thenApply(refusal -> refusal.map(reason -> "the target refuses " + TargetConfigs.describe(changes) + ": " + reason));
+                    .thenApply(refusal -> refusal.map(
+                            reason -> "the target refuses " + TargetConfigs.describe(changes) + ": " + reason));
         });
     }
 }

@@ -153,8 +153,13 @@ public record TargetTopics(TargetClient client) {
 
     /** As above, for the creation of a topic. */
     CompletableFuture<Optional<String>> refusalOf(Topic topic, int partitions, Template template) {
-        NewTopic wanted = new NewTopic(topic.name(), partitions, template.replicas(), template.configs().overrides());
-        return client.send(topic.controller(), TopicCalls.create(wanted, true, TIMEOUT_MS)).thenApply(result -> refusal(ApiKeys.CREATE_TOPICS, result));
+        NewTopic wanted = new NewTopic(
+                topic.name(),
+                partitions,
+                template.replicas(),
+                template.configs().overrides());
+        return client.send(topic.controller(), TopicCalls.create(wanted, true, TIMEOUT_MS))
+                .thenApply(result -> refusal(ApiKeys.CREATE_TOPICS, result));
     }
 
     private static Optional<String> refusal(ApiKeys api, Result<?> result) {
@@ -186,13 +191,15 @@ public record TargetTopics(TargetClient client) {
             return completedFuture(null);
         }
         return send(topic, changes, validateOnly)
-                .thenApply(result -> TargetClient.value(ApiKeys.INCREMENTAL_ALTER_CONFIGS, result, AclOperation.ALTER_CONFIGS, topic));
+                .thenApply(result -> TargetClient.value(
+                        ApiKeys.INCREMENTAL_ALTER_CONFIGS, result, AclOperation.ALTER_CONFIGS, topic));
     }
 
     private CompletableFuture<Result<Void>> send(String topic, Map<String, String> changes, boolean validateOnly) {
         Map<String, String> set = new LinkedHashMap<>(changes);
         set.values().removeIf(Objects::isNull);
-        List<String> delete = changes.keySet().stream().filter(key -> !set.containsKey(key)).toList();
+        List<String> delete =
+                changes.keySet().stream().filter(key -> !set.containsKey(key)).toList();
         return client.sendToAny(ConfigCalls.alter(ConfigCalls.TOPIC, topic, set, delete, validateOnly));
     }
 

@@ -1,17 +1,17 @@
 package io.kagami.mirror.push.coordinator;
 
-import io.kagami.mirror.peer.PushCalls;
-import io.kagami.mirror.push.core.ConfigChanges;
-import io.kagami.mirror.push.core.FinalConfigs;
-import io.kagami.mirror.push.core.PushConfigs;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.mirror.push.coordinator.TargetTopics.Topic;
+import io.kagami.mirror.push.core.ConfigChanges;
+import io.kagami.mirror.push.core.FinalConfigs;
+import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.status.TargetLog;
@@ -110,19 +110,34 @@ public final class UndoTarget {
     private CompletableFuture<PushCost> checkPush(LocalTopic local, State state) {
         DestinationConfigs own = peers.localConfigs(local.name());
         Topic topic = state.topic();
-        TargetConfigs configs = topic.exists() ? state.configs() : new FinalConfigs(state.configs(), own, false).forNewTopic();
+        TargetConfigs configs =
+                topic.exists() ? state.configs() : new FinalConfigs(state.configs(), own, false).forNewTopic();
         FinalConfigs last = new FinalConfigs(configs, own, false);
-        ConfigTrial trial = new ConfigTrial(peers.topics(), topic, local.partitions(), new TargetTopics.Template(topic.exists() ? topic.replicas() : -1, configs));
+        ConfigTrial trial = new ConfigTrial(
+                peers.topics(),
+                topic,
+                local.partitions(),
+                new TargetTopics.Template(topic.exists() ? topic.replicas() : -1, configs));
         Map<String, String> retention = retention(state.configs(), own);
         PushConfigs sweeping = new PushConfigs(last, PushConfigs.sealBytes(last));
-        return new TargetCleaner(peers).obstacle(trial, sweeping, !topic.exists()).thenCompose(noFillers -> peers.outlooks(local, id -> 0, retention, noFillers.isEmpty() ? last.compactionLagMs() : -1)
-                .thenCompose(outlooks -> {
-                    refuse(HandoverRetention.excess(outlooks, last.sizeLimit()));
-                    return trial.run((noFillers.isEmpty() ? sweeping : new PushConfigs(last, 0)).after(outlooks.stream().map(PushCalls.Outlook::traces).toList()));
-                })
-.thenCompose(fits -> peers.flow().each(peers.mirror().partitionsOf(local), PushPeers.PARTITIONS_AT_ONCE, id -> peers.atLeader(
-                        id, leader -> leader.estimate(id, retention, noFillers.isEmpty()))))
-                .thenApply(costs -> costs.stream().reduce(PushCost.NONE, PushCost::plus)));
+        return new TargetCleaner(peers)
+                .obstacle(trial, sweeping, !topic.exists())
+                .thenCompose(noFillers -> peers.outlooks(
+                                local, id -> 0, retention, noFillers.isEmpty() ? last.compactionLagMs() : -1)
+                        .thenCompose(outlooks -> {
+                            refuse(HandoverRetention.excess(outlooks, last.sizeLimit()));
+                            return trial.run((noFillers.isEmpty() ? sweeping : new PushConfigs(last, 0))
+                                    .after(outlooks.stream()
+                                            .map(PushCalls.Outlook::traces)
+                                            .toList()));
+                        })
+                        .thenCompose(fits -> peers.flow()
+                                .each(
+                                        peers.mirror().partitionsOf(local),
+                                        PushPeers.PARTITIONS_AT_ONCE,
+                                        id -> peers.atLeader(
+                                                id, leader -> leader.estimate(id, retention, noFillers.isEmpty()))))
+                        .thenApply(costs -> costs.stream().reduce(PushCost.NONE, PushCost::plus)));
     }
 
     private static void refuse(Optional<Notice> cause) {

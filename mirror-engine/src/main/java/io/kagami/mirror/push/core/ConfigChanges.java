@@ -1,5 +1,7 @@
 package io.kagami.mirror.push.core;
 
+import static io.kagami.mirror.push.core.TargetConfigs.canonical;
+
 import io.kagami.mirror.sync.configs.core.Offloading;
 import java.util.List;
 import java.util.Map;
@@ -8,7 +10,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import static io.kagami.mirror.push.core.TargetConfigs.canonical;
 
 /**
  * Takes the target's topic from the configs of a push to its original or its final ones. An override that somebody else has set meanwhile stays.
@@ -32,7 +33,9 @@ public record ConfigChanges(PushConfigs push, List<String> remembered) {
 
     /** As they are once these changes are stored. */
     public ConfigChanges remembering(Map<String, String> changes) {
-        return new ConfigChanges(push, Stream.concat(remembered.stream(), unknown(changes).stream()).toList());
+        return new ConfigChanges(
+                push,
+                Stream.concat(remembered.stream(), unknown(changes).stream()).toList());
     }
 
     private boolean isOwn(String key, String value) {
@@ -49,8 +52,13 @@ public record ConfigChanges(PushConfigs push, List<String> remembered) {
         changed.entrySet()
                 .removeIf(each -> each.getValue().equals(original().override(each.getKey()))
                         || isOwn(each.getKey(), each.getValue())
-                        || push.last().carriedOver(each.getKey()).filter(value -> now.has(each.getKey(), value)).isPresent());
-        original().overridden().stream().filter(key -> !now.overridden().contains(key)).forEach(key -> changed.put(key, null));
+                        || push.last()
+                                .carriedOver(each.getKey())
+                                .filter(value -> now.has(each.getKey(), value))
+                                .isPresent());
+        original().overridden().stream()
+                .filter(key -> !now.overridden().contains(key))
+                .forEach(key -> changed.put(key, null));
         return changed;
     }
 
@@ -71,7 +79,8 @@ public record ConfigChanges(PushConfigs push, List<String> remembered) {
         now.values().forEach((key, value) -> {
             TargetConfigs before =
                     PushConfigs.owns(key) || (now.overridden().contains(key) && isOwn(key, value)) ? original() : now;
-            String wanted = carriedOver.apply(key)
+            String wanted = carriedOver
+                    .apply(key)
                     .filter(needed -> !before.has(key, needed) || staysOverride(key))
                     .orElse(before.override(key));
             if (!Objects.equals(wanted, now.override(key))) {
@@ -84,6 +93,8 @@ public record ConfigChanges(PushConfigs push, List<String> remembered) {
 
     /** A relayed override stays one where the target's default has its value, because that default may change. */
     private boolean staysOverride(String key) {
-        return push.last().relayed() && push.last().local().overrides().containsKey(key) && !Offloading.KEYS.contains(key);
+        return push.last().relayed()
+                && push.last().local().overrides().containsKey(key)
+                && !Offloading.KEYS.contains(key);
     }
 }

@@ -1,5 +1,10 @@
 package io.kagami.mirror.push.core;
 
+import static io.kagami.mirror.push.core.TargetConfigs.SEGMENT_BYTES;
+import static io.kagami.mirror.push.core.TargetConfigs.TIMESTAMP_AFTER;
+import static io.kagami.mirror.push.core.TargetConfigs.TIMESTAMP_BEFORE;
+import static io.kagami.mirror.push.core.TargetConfigs.TIMESTAMP_DIFFERENCE;
+
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.EffectiveConfigs;
 import io.kagami.mirror.sync.configs.core.MinIsr;
@@ -13,10 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import static io.kagami.mirror.push.core.TargetConfigs.SEGMENT_BYTES;
-import static io.kagami.mirror.push.core.TargetConfigs.TIMESTAMP_AFTER;
-import static io.kagami.mirror.push.core.TargetConfigs.TIMESTAMP_BEFORE;
-import static io.kagami.mirror.push.core.TargetConfigs.TIMESTAMP_DIFFERENCE;
 
 /**
  * What a plan says about the configs that are in effect after the handover.
@@ -30,16 +31,19 @@ public record ConfigDiff(FinalConfigs last, TargetConfigs after) {
         String omitted = omitted();
         return changes.isEmpty() && omitted.isEmpty()
                 ? Optional.empty()
-                : Optional.of(StatusCode.PUSH_CONFIG_DIFF.of()
+                : Optional.of(StatusCode.PUSH_CONFIG_DIFF
+                        .of()
                         .with("changes", changes.isEmpty() ? null : changes)
                         .with("omitted", omitted.isEmpty() ? null : omitted));
     }
 
     private String changes() {
-        return new TreeMap<>(last.original().values()).entrySet().stream()
-                .filter(each -> !after.has(each.getKey(), each.getValue()))
-                .map(each -> each.getKey() + " from " + Printable.of(each.getValue()) + " to " + Printable.of(after.values().get(each.getKey())))
-                .collect(Collectors.joining(", "));
+        return new TreeMap<>(last.original().values())
+                .entrySet().stream()
+                        .filter(each -> !after.has(each.getKey(), each.getValue()))
+                        .map(each -> each.getKey() + " from " + Printable.of(each.getValue()) + " to "
+                                + Printable.of(after.values().get(each.getKey())))
+                        .collect(Collectors.joining(", "));
     }
 
     private String omitted() {
@@ -58,7 +62,9 @@ public record ConfigDiff(FinalConfigs last, TargetConfigs after) {
         Map<String, String> wanted = new TreeMap<>(UnsyncedConfigs.of(local));
         wanted.putAll(own);
         after.values().keySet().stream()
-                .filter(key -> EffectiveConfigs.isSyncedWhenInherited(key) && local.excluded().test(key) && local.value(key) != null)
+                .filter(key -> EffectiveConfigs.isSyncedWhenInherited(key)
+                        && local.excluded().test(key)
+                        && local.value(key) != null)
                 .forEach(key -> wanted.putIfAbsent(key, local.value(key)));
         if (MinIsr.ofSource(local) > MinIsr.of(after.values())) {
             wanted.put(MinIsr.KEY, Integer.toString(MinIsr.ofSource(local)));
@@ -68,7 +74,8 @@ public record ConfigDiff(FinalConfigs last, TargetConfigs after) {
     }
 
     private boolean arrives(String key, String value) {
-        boolean joined = !after.values().containsKey(key) && (key.equals(TIMESTAMP_BEFORE) || key.equals(TIMESTAMP_AFTER));
+        boolean joined =
+                !after.values().containsKey(key) && (key.equals(TIMESTAMP_BEFORE) || key.equals(TIMESTAMP_AFTER));
         return after.has(joined ? TIMESTAMP_DIFFERENCE : key, value);
     }
 

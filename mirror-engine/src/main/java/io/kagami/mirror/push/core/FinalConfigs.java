@@ -1,5 +1,16 @@
 package io.kagami.mirror.push.core;
 
+import static io.kagami.mirror.push.core.TargetConfigs.MESSAGE_BYTES;
+import static io.kagami.mirror.push.core.TargetConfigs.MIN_LAG;
+import static io.kagami.mirror.push.core.TargetConfigs.POLICY;
+import static io.kagami.mirror.push.core.TargetConfigs.RETENTION_BYTES;
+import static io.kagami.mirror.push.core.TargetConfigs.RETENTION_MS;
+import static io.kagami.mirror.push.core.TargetConfigs.SEGMENT_BYTES;
+import static io.kagami.mirror.push.core.TargetConfigs.TIMESTAMP_AFTER;
+import static io.kagami.mirror.push.core.TargetConfigs.TIMESTAMP_BEFORE;
+import static io.kagami.mirror.push.core.TargetConfigs.TIMESTAMP_DIFFERENCE;
+import static io.kagami.mirror.push.core.TargetConfigs.canonical;
+
 import io.kagami.mirror.sync.configs.core.ConfigRules;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.EffectiveConfigs;
@@ -13,16 +24,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import static io.kagami.mirror.push.core.TargetConfigs.MESSAGE_BYTES;
-import static io.kagami.mirror.push.core.TargetConfigs.MIN_LAG;
-import static io.kagami.mirror.push.core.TargetConfigs.POLICY;
-import static io.kagami.mirror.push.core.TargetConfigs.RETENTION_BYTES;
-import static io.kagami.mirror.push.core.TargetConfigs.RETENTION_MS;
-import static io.kagami.mirror.push.core.TargetConfigs.SEGMENT_BYTES;
-import static io.kagami.mirror.push.core.TargetConfigs.TIMESTAMP_AFTER;
-import static io.kagami.mirror.push.core.TargetConfigs.TIMESTAMP_BEFORE;
-import static io.kagami.mirror.push.core.TargetConfigs.TIMESTAMP_DIFFERENCE;
-import static io.kagami.mirror.push.core.TargetConfigs.canonical;
 
 /**
  * The configs that a topic needs on the target, so that Kafka treats it as its source or this cluster did. A handover sets them, and
@@ -56,7 +57,9 @@ public record FinalConfigs(TargetConfigs original, DestinationConfigs local, boo
 
     /** The limit by which retention removes records, if there is one. */
     OptionalLong retention(String key) {
-        return value(POLICY).contains("delete") && number(key) >= 0 ? OptionalLong.of(number(key)) : OptionalLong.empty();
+        return value(POLICY).contains("delete") && number(key) >= 0
+                ? OptionalLong.of(number(key))
+                : OptionalLong.empty();
     }
 
     /** The size above which a partition loses its oldest records. */
@@ -112,7 +115,8 @@ public record FinalConfigs(TargetConfigs original, DestinationConfigs local, boo
                 .or(() -> Optional.ofNullable(UnsyncedConfigs.of(local).get(key)))
                 .or(() -> Optional.ofNullable(relayed ? local.value(key) : null))
                 .map(TargetConfigs::canonical)
-                .map(value -> key.equals(SEGMENT_BYTES) && Long.parseLong(value) < least ? Long.toString(least) : value);
+                .map(value ->
+                        key.equals(SEGMENT_BYTES) && Long.parseLong(value) < least ? Long.toString(least) : value);
     }
 
     /** The wider of the two limits rejects no record that the topic has accepted. A target that knows all three must only not be stricter. */
@@ -133,7 +137,8 @@ public record FinalConfigs(TargetConfigs original, DestinationConfigs local, boo
         Map<String, String> wanted = new TreeMap<>(UnsyncedConfigs.of(local));
         wanted.keySet().retainAll(Set.of(UNCLEAN_ELECTION));
         Stream.of(POLICY, RETENTION_MS, RETENTION_BYTES)
-                .filter(key -> key.equals(POLICY) || ConfigRules.loss(key, value(key), original.values().get(key)) != null)
+                .filter(key -> key.equals(POLICY)
+                        || ConfigRules.loss(key, value(key), original.values().get(key)) != null)
                 .forEach(key -> carriedOver(key).ifPresent(value -> wanted.put(key, canonical(value))));
         return original.withMissing(original.changesTo(wanted));
     }
@@ -152,7 +157,9 @@ public record FinalConfigs(TargetConfigs original, DestinationConfigs local, boo
     public List<String> shorterRetention() {
         return original.values().keySet().stream()
                 .filter(key -> carriedOver(key).isEmpty()
-                        && ConfigRules.loss(key, local.value(key), original.values().get(key)) != null)
+                        && ConfigRules.loss(
+                                        key, local.value(key), original.values().get(key))
+                                != null)
                 .sorted()
                 .toList();
     }

@@ -103,7 +103,9 @@ public record Push(
 
     /** @param relayed see {@link FinalConfigs} */
     public PushConfigs configs(DestinationConfigs local, boolean relayed) {
-        return new PushConfigs(new FinalConfigs(target.configs(), local, relayed), target.sealBytes()).after(partitions.stream().map(PushProgress::traces).toList()); }
+        return new PushConfigs(new FinalConfigs(target.configs(), local, relayed), target.sealBytes())
+                .after(partitions.stream().map(PushProgress::traces).toList());
+    }
 
     /** Whether the target has no records of its own. */
     public boolean isAllPushed() {

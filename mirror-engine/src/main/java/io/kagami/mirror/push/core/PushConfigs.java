@@ -1,13 +1,5 @@
 package io.kagami.mirror.push.core;
 
-import io.kagami.mirror.sync.configs.core.UnsyncedConfigs;
-import java.time.Duration;
-import java.util.List;
-import java.util.Map;
-import java.util.OptionalLong;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.stream.Stream;
 import static io.kagami.mirror.push.core.TargetConfigs.MAX_LAG;
 import static io.kagami.mirror.push.core.TargetConfigs.MESSAGE_BYTES;
 import static io.kagami.mirror.push.core.TargetConfigs.MIN_LAG;
@@ -21,6 +13,15 @@ import static io.kagami.mirror.push.core.TargetConfigs.TIMESTAMP_BEFORE;
 import static io.kagami.mirror.push.core.TargetConfigs.TIMESTAMP_DIFFERENCE;
 import static io.kagami.mirror.push.core.TargetConfigs.TIMESTAMP_TYPE;
 import static io.kagami.mirror.push.core.TargetConfigs.TOMBSTONE_MS;
+
+import io.kagami.mirror.sync.configs.core.UnsyncedConfigs;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The configs that the target's topic has during a push. The target must store each record as it is sent, and keep it for the comparison. Its
@@ -115,10 +116,13 @@ public record PushConfigs(FinalConfigs last, int sealBytes, boolean transactions
      * After transactions, it would expose those to retention that a younger marker keeps in the source's segment.
      */
     private long segmentMs() {
-        OptionalLong retentionMs = last.isCompacted() || transactions ? OptionalLong.empty() : last.retention(RETENTION_MS);
+        OptionalLong retentionMs =
+                last.isCompacted() || transactions ? OptionalLong.empty() : last.retention(RETENTION_MS);
         return Math.max(
                 last.number(SEGMENT_MS),
-                retentionMs.isPresent() ? Math.min(NO_ROLL_MS, retentionMs.getAsLong() / SEGMENTS_PER_RETENTION_MAX) : NO_ROLL_MS);
+                retentionMs.isPresent()
+                        ? Math.min(NO_ROLL_MS, retentionMs.getAsLong() / SEGMENTS_PER_RETENTION_MAX)
+                        : NO_ROLL_MS);
     }
 
     /**
@@ -128,7 +132,10 @@ public record PushConfigs(FinalConfigs last, int sealBytes, boolean transactions
     public List<Long> messageLimits() {
         long needed = Math.max(last.number(MESSAGE_BYTES), sealBytes);
         return Stream.concat(
-                        Stream.iterate(Math.max(REQUEST_BYTES, grownBytes()), bytes -> bytes > Math.max(needed, MERGED_BYTES_MAX), bytes -> bytes / 2),
+                        Stream.iterate(
+                                Math.max(REQUEST_BYTES, grownBytes()),
+                                bytes -> bytes > Math.max(needed, MERGED_BYTES_MAX),
+                                bytes -> bytes / 2),
                         Stream.of(needed))
                 .toList();
     }
@@ -191,12 +198,15 @@ public record PushConfigs(FinalConfigs last, int sealBytes, boolean transactions
                 && last.local().value(POLICY).contains("compact")
                 && (pushedAll
                         || (original.isCompacted()
-                                && Long.parseLong(original.values().getOrDefault(MIN_LAG, UNLIMITED)) <= last.compactionLagMs()));
+                                && Long.parseLong(original.values().getOrDefault(MIN_LAG, UNLIMITED))
+                                        <= last.compactionLagMs()));
     }
 
     /** Whether a push of any release may have left these configs. */
     public boolean mayHaveLeft(TargetConfigs now) {
-        boolean uncompacted = now.has(POLICY, "delete") || now.has(MIN_LAG, UNLIMITED) || now.changesTo(SWEEP).isEmpty();
+        boolean uncompacted = now.has(POLICY, "delete")
+                || now.has(MIN_LAG, UNLIMITED)
+                || now.changesTo(SWEEP).isEmpty();
         return uncompacted
                 && Set.of(POLICY).containsAll(now.changesTo(FIXED).keySet())
                 && forMessages(now, grownBytes()).isEmpty();

@@ -19,7 +19,9 @@ public record PushProgress(
         long confirmedOffset,
         int generation,
         int owner,
-        Notice failure, Fillers fillers, Traces traces) {
+        Notice failure,
+        Fillers fillers,
+        Traces traces) {
     public static final int NO_OWNER = -1;
 
     /** Of a partition that is empty on the target. */
@@ -50,7 +52,7 @@ public record PushProgress(
     /** A node of an earlier format sends no fillers or traces. */
     public PushProgress {
         fillers = Objects.requireNonNullElse(fillers, Fillers.NONE);
- traces = Objects.requireNonNullElse(traces, Traces.NONE);
+        traces = Objects.requireNonNullElse(traces, Traces.NONE);
     }
 
     public PushProgress(
@@ -61,15 +63,26 @@ public record PushProgress(
             int generation,
             int owner,
             Notice failure) {
-        this(origin, compaction, verifiedOffset, confirmedOffset, generation, owner, failure, Fillers.NONE, Traces.NONE);
+        this(
+                origin,
+                compaction,
+                verifiedOffset,
+                confirmedOffset,
+                generation,
+                owner,
+                failure,
+                Fillers.NONE,
+                Traces.NONE);
     }
 
     public PushProgress with(Fillers changed) {
         return new PushProgress(
-                origin, compaction, verifiedOffset, confirmedOffset, generation, owner, failure, changed, traces); }
+                origin, compaction, verifiedOffset, confirmedOffset, generation, owner, failure, changed, traces);
+    }
 
     public PushProgress with(Traces changed) {
-        return new PushProgress(origin, compaction, verifiedOffset, confirmedOffset, generation, owner, failure, fillers, changed);
+        return new PushProgress(
+                origin, compaction, verifiedOffset, confirmedOffset, generation, owner, failure, fillers, changed);
     }
 
     /** Whether pushes have written all that the target has, so that none of it is the target's own. */
@@ -88,7 +101,8 @@ public record PushProgress(
 
     /** @param cause null clears the failure */
     public PushProgress failed(Notice cause) {
-        return new PushProgress(origin, compaction, verifiedOffset, confirmedOffset, generation, owner, cause, fillers, traces);
+        return new PushProgress(
+                origin, compaction, verifiedOffset, confirmedOffset, generation, owner, cause, fillers, traces);
     }
 
     public PushProgress pushedFrom(long compactedOffset) {
@@ -96,7 +110,8 @@ public record PushProgress(
                 Math.min(compaction.leastOffset(), compactedOffset),
                 Math.max(compaction.mostOffset(), compactedOffset),
                 compactedOffset);
-        return new PushProgress(origin, range, verifiedOffset, confirmedOffset, generation, owner, failure, fillers, traces);
+        return new PushProgress(
+                origin, range, verifiedOffset, confirmedOffset, generation, owner, failure, fillers, traces);
     }
 
     /** The markers below the offset go with the records, and are taken to be evenly spread. */
@@ -104,9 +119,19 @@ public record PushProgress(
         if (offset <= origin.fillOffset()) {
             return this;
         }
-        double kept = offset >= confirmedOffset ? 0 : (double) (confirmedOffset - offset) / (confirmedOffset - origin.fillOffset());
+        double kept = offset >= confirmedOffset
+                ? 0
+                : (double) (confirmedOffset - offset) / (confirmedOffset - origin.fillOffset());
         return new PushProgress(
-                new Origin(origin.commonOffset(), origin.startOffset(), offset), compaction, verifiedOffset, confirmedOffset, generation, owner, failure, fillers, traces.scaled(kept));
+                new Origin(origin.commonOffset(), origin.startOffset(), offset),
+                compaction,
+                verifiedOffset,
+                confirmedOffset,
+                generation,
+                owner,
+                failure,
+                fillers,
+                traces.scaled(kept));
     }
 
     /** The target has lost the offsets from this one on. */
@@ -120,6 +145,8 @@ public record PushProgress(
                 Math.min(confirmedOffset, offset),
                 generation,
                 owner,
-                failure, fillers, traces);
+                failure,
+                fillers,
+                traces);
     }
 }

@@ -1,11 +1,11 @@
 package io.kagami.mirror.push.core;
 
+import io.kagami.protocol.Printable;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import io.kagami.protocol.Printable;
 
 /**
  * The configs of a topic on the target of a push. A null value in a change deletes the override.

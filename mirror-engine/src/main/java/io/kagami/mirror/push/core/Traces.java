@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+
 /**
  * How a partition on the target differs from one that applications have written. A buffer drops its records, so only this is left for the handover.
  * It is stored from format 11.

@@ -3,6 +3,7 @@ package io.kagami.mirror.push.leader;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.protocol.records.BatchView;
+
 /**
  * Which batches a push may merge. A request takes one batch per partition, so small ones would be slow, but Kafka never splits a batch again: it
  * gives a share consumer all its records at once, and keeps them in one segment.
@@ -18,7 +19,11 @@ record Batching(int mergedBytes, int wholeBytes, long mergedMs, long sharedOffse
 
     /** @param mergedBytes as the push has stored it */
     static Batching of(PushConfigs configs, int mergedBytes) {
-        return new Batching(Math.min(mergedBytes, configs.mergedBytesMax()), configs.last().batchBytesMax(), configs.mergedMsMax(), Long.MAX_VALUE);
+        return new Batching(
+                Math.min(mergedBytes, configs.mergedBytesMax()),
+                configs.last().batchBytesMax(),
+                configs.mergedMsMax(),
+                Long.MAX_VALUE);
     }
 
     Batching sharedFrom(long offset) {

@@ -1,9 +1,9 @@
 package io.kagami.mirror.push.leader;
 
-import io.kagami.mirror.push.core.Traces;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
+import io.kagami.mirror.push.core.Traces;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.MalformedRecords;
@@ -40,9 +40,9 @@ final class ChunkEncoder {
     private static final int REQUESTS_MAX = 32;
 
     private static final int PROBE_BYTES = 4 << 10;
- private static final long NO_TIMESTAMP = -1;
+    private static final long NO_TIMESTAMP = -1;
 
- private static final int UNIFORM_RECORDS_MAX = 100_000;
+    private static final int UNIFORM_RECORDS_MAX = 100_000;
 
     /** A shorter gap shares the batch of its neighbors, and so their codec. */
     private static final int LONG_GAP_OFFSETS = 10_000;
@@ -58,7 +58,7 @@ final class ChunkEncoder {
      * @param slab the direct buffer that holds the batches, or null
      * @param partial whether it ends before the batches that were read
      */
- record Chunk(List<Write> writes, ByteBuffer slab, boolean partial, Traces traces) {
+    record Chunk(List<Write> writes, ByteBuffer slab, boolean partial, Traces traces) {
         long endOffset() {
             return writes.get(writes.size() - 1).endOffset();
         }
@@ -69,7 +69,7 @@ final class ChunkEncoder {
     }
 
     /** Batches of equal records. */
-private final class Uniform {
+    private final class Uniform {
         private final ByteBuffer content;
         private ByteBuffer last;
 
@@ -80,7 +80,9 @@ private final class Uniform {
         /** One for the first of so many offsets. It is valid until the next call. */
         ByteBuffer batch(long offsets, int bytesMax, long timestamp) {
             int count = (int) Math.min(Math.min(UNIFORM_RECORDS_MAX, Math.max(1, bytesMax / 2)), offsets);
-            if (last == null || BatchHeader.recordCount(last, 0) != count || BatchHeader.maxTimestamp(last, 0) != timestamp) {
+            if (last == null
+                    || BatchHeader.recordCount(last, 0) != count
+                    || BatchHeader.maxTimestamp(last, 0) != timestamp) {
                 IntStream.range(0, count).forEach(record -> merged.append(timestamp, content));
                 last = merged.build(Codec.ZSTD);
             }
@@ -105,8 +107,8 @@ private final class Uniform {
     private int mergedFillers;
     private Batching batching;
 
- /** Of the fillers that have no neighbor in their batch. */
- private long fillerTimestamp;
+    /** Of the fillers that have no neighbor in their batch. */
+    private long fillerTimestamp;
 
     /** The end of the writes, without the records in {@link #merged}. */
     private long offset;
@@ -124,11 +126,19 @@ private final class Uniform {
      */
     static long emptyTimestamp(LeaderLog log, long offset) {
         long from = Math.max(offset, log.view().startOffset());
-        return emptyTimestamp(from < log.lastStableOffset() ? Batches.read(log, from, PROBE_BYTES, ByteBuffer::allocate).all() : List.of());
+        return emptyTimestamp(
+                from < log.lastStableOffset()
+                        ? Batches.read(log, from, PROBE_BYTES, ByteBuffer::allocate)
+                                .all()
+                        : List.of());
     }
 
     private static long emptyTimestamp(List<Batches.Batch> next) {
-        return next.stream().filter(batch -> !batch.view().control()).mapToLong(batch -> batch.view().maxTimestamp() < 0 ? NO_TIMESTAMP : 0).min().orElse(next.isEmpty() ? NO_TIMESTAMP : 0);
+        return next.stream()
+                .filter(batch -> !batch.view().control())
+                .mapToLong(batch -> batch.view().maxTimestamp() < 0 ? NO_TIMESTAMP : 0)
+                .min()
+                .orElse(next.isEmpty() ? NO_TIMESTAMP : 0);
     }
 
     /** The next of the offsets below the log start. */
@@ -136,14 +146,25 @@ private final class Uniform {
         ByteBuffer batch = leading.batch(to - from, bytesMax, timestamp);
         slab = null;
         return new Chunk(
-                List.of(new Write(Write.Kind.LEADING, from, BatchHeader.recordCount(batch, 0), copy(batch), 0)), null, false, Traces.NONE);
+                List.of(new Write(Write.Kind.LEADING, from, BatchHeader.recordCount(batch, 0), copy(batch), 0)),
+                null,
+                false,
+                Traces.NONE);
     }
 
     /** @param from below the last stable offset and the limit of the filling */
     Chunk read(LeaderLog log, long from, int readBytes, Batching limits, Filling filling) {
         if (from < log.view().startOffset()) {
-            Write markers = Write.markers(Write.Kind.DELETED, from, Math.min(filling.limit(), log.view().startOffset()));
-            return new Chunk(List.of(markers), null, false, TraceEstimate.of(new Batches(List.of(), markers.endOffset()), from, markers.endOffset(), markers.count()));
+            Write markers = Write.markers(
+                    Write.Kind.DELETED,
+                    from,
+                    Math.min(filling.limit(), log.view().startOffset()));
+            return new Chunk(
+                    List.of(markers),
+                    null,
+                    false,
+                    TraceEstimate.of(
+                            new Batches(List.of(), markers.endOffset()), from, markers.endOffset(), markers.count()));
         }
         return encode(Batches.read(log, from, readBytes, this::input), from, limits, filling);
     }
@@ -168,7 +189,8 @@ private final class Uniform {
         } catch (MalformedRecords e) {
             throw new Halt(StatusCode.PUSH_UNREADABLE.of(offset, e.getMessage()));
         }
-        long markers = writes.stream().filter(Write::isMarkers).mapToLong(Write::count).sum();
+        long markers =
+                writes.stream().filter(Write::isMarkers).mapToLong(Write::count).sum();
         return new Chunk(List.copyOf(writes), slab, offset < end, TraceEstimate.of(batches, from, offset, markers));
     }
 
@@ -182,14 +204,16 @@ private final class Uniform {
         slab = sizeOf(visible) < SLAB_BYTES_MIN ? null : slabs.get().clear();
         try (Decompression decompression = new Decompression()) {
             int first = 0;
-long records = 0;
-for (int next = 1; next <= visible.size() && requests < REQUESTS_MAX; next++) {
-records += Batching.records(visible.get(next - 1));
-if (next == visible.size() || !continues(visible.get(next - 1), visible.get(next)) || !batching.joins(visible.get(first), records, visible.get(next))) {
-addRun(visible.subList(first, next), decompression);
-first = next;
-records = 0;
-}
+            long records = 0;
+            for (int next = 1; next <= visible.size() && requests < REQUESTS_MAX; next++) {
+                records += Batching.records(visible.get(next - 1));
+                if (next == visible.size()
+                        || !continues(visible.get(next - 1), visible.get(next))
+                        || !batching.joins(visible.get(first), records, visible.get(next))) {
+                    addRun(visible.subList(first, next), decompression);
+                    first = next;
+                    records = 0;
+                }
             }
         }
         skipTo(end);
@@ -266,7 +290,8 @@ records = 0;
 
     /** Whether the run needs no filler. */
     private boolean isDense(List<BatchView> run) {
-        return run.stream().mapToLong(Batching::records).sum() == run.get(run.size() - 1).lastOffset() + 1 - offset;
+        return run.stream().mapToLong(Batching::records).sum()
+                == run.get(run.size() - 1).lastOffset() + 1 - offset;
     }
 
     /** Fills a short gap before the record. Returns false if the chunk is full. */
@@ -291,7 +316,8 @@ records = 0;
         return LazyRecords.hasNoGaps(batch)
                 && batch.baseOffset() >= offset
                 && batch.lastOffset() < end
-                && batch.sizeInBytes() <= batching.wholeBytes() && !batch.logAppendTime()
+                && batch.sizeInBytes() <= batching.wholeBytes()
+                && !batch.logAppendTime()
                 && BatchHeader.deleteHorizonMs(bytes, 0) < 0;
     }
 

@@ -1,5 +1,7 @@
 package io.kagami.mirror.push.leader;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kagami.log.LogReader;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
@@ -9,7 +11,7 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import static java.util.concurrent.CompletableFuture.completedFuture;
+
 /**
  * Finds how far a partition with fillers may be pushed before its sweep. A sweep compacts all that the target has, but consumers have yet to get each
  * record that the source has not compacted. The source's cleaned range ends with its last gap, so the push stops there, and sends the rest afterwards.
@@ -68,7 +70,8 @@ final class CleanedRange {
         }
         return ChunkEncoder.emptyTimestamp(log, log.view().startOffset()) < 0
                 ? 0
-                : LogReader.offsetAtOrAfter(log.view(), Math.max(0, nowMs - lagMs)).orElse(Long.MAX_VALUE);
+                : LogReader.offsetAtOrAfter(log.view(), Math.max(0, nowMs - lagMs))
+                        .orElse(Long.MAX_VALUE);
     }
 
     /** Until the last gap is certain, its last offset is kept back for the padding. */
@@ -121,10 +124,13 @@ final class CleanedRange {
     /** A buffer that has dropped all that it may push, and is still full, cannot look further. Other logs may fill it, so it first fetches a minimum. */
     private boolean isStuck(LeaderLog log, long confirmed) {
         LeaderContext mirror = context.mirror();
-        if (!mirror.isBuffer() || confirmed < found.lastOffset() || !mirror.buffer().isWaiting(id)) {
+        if (!mirror.isBuffer()
+                || confirmed < found.lastOffset()
+                || !mirror.buffer().isWaiting(id)) {
             return false;
         } else if (found.bytesBehind() >= Math.min(PROOF_BYTES, mirror.options().bufferBytes() / PROOF_DIVISOR)) {
-            return log.view().startOffset() >= confirmed || !mirror.buffer().wantsDrop(id, log.view().sizeInBytes());
+            return log.view().startOffset() >= confirmed
+                    || !mirror.buffer().wantsDrop(id, log.view().sizeInBytes());
         }
         mirror.buffer().need(id, log.view().endOffset() + 1);
         return false;
@@ -146,7 +152,9 @@ final class CleanedRange {
                     .filter(batch -> batch.baseOffset() > last && batch.lastOffset() <= next)
                     .mapToLong(BatchView::sizeInBytes)
                     .sum();
-            sum = last < 0 ? new Found(next, sum.lastOffset(), sum.bytesBehind() + bytes) : new Found(next, last, bytes);
+            sum = last < 0
+                    ? new Found(next, sum.lastOffset(), sum.bytesBehind() + bytes)
+                    : new Found(next, last, bytes);
         }
         return sum;
     }

@@ -38,7 +38,6 @@ final class FillerRecords {
         return record.contentStartsWith(PREFIX);
     }
 
-
     static boolean isPadded(RecordCursor filler) {
         return filler.contentBytes() > CONTENT.remaining();
     }

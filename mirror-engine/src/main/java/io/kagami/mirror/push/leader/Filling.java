@@ -35,6 +35,8 @@ record Filling(long limit, int sealBytes, boolean begun, long gapOffset) {
                     ? new Choice(Means.MARKERS, end)
                     : new Choice(Means.BEGIN, from);
         }
-        return from == gapOffset ? new Choice(Means.PADDING, from + 1) : new Choice(Means.FILLERS, Math.min(end, gapOffset));
+        return from == gapOffset
+                ? new Choice(Means.PADDING, from + 1)
+                : new Choice(Means.FILLERS, Math.min(end, gapOffset));
     }
 }

@@ -1,10 +1,10 @@
 package io.kagami.mirror.push.leader;
 
-import java.util.List;
-import java.util.function.Predicate;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.status.PushCost;
+import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * The offsets without a visible record in one read, estimated from the headers of its batches. A compressed batch of an old format counts as a gap.
@@ -60,10 +60,14 @@ record Holes(long count, long runs, long gaps, long gapRuns) {
         long end = Math.min(to, batches.nextOffset());
         for (int index = batches.all().size() - 1; index >= 0 && end > from; index--) {
             Batches.Batch batch = batches.all().get(index);
-            long start = Math.max(from, index == 0 ? from : batches.all().get(index - 1).view().lastOffset() + 1);
+            long start = Math.max(
+                    from,
+                    index == 0 ? from : batches.all().get(index - 1).view().lastOffset() + 1);
             Batches one = new Batches(List.of(batch), end);
-            boolean dense = LazyRecords.hasNoGaps(batch.view()) && batch.view().baseOffset() <= start && batch.view().lastOffset() + 1 >= end;
- long gap = start < end && !dense ? lastUncovered(one, start, end, cursor -> true) : -1;
+            boolean dense = LazyRecords.hasNoGaps(batch.view())
+                    && batch.view().baseOffset() <= start
+                    && batch.view().lastOffset() + 1 >= end;
+            long gap = start < end && !dense ? lastUncovered(one, start, end, cursor -> true) : -1;
             if (gap >= 0) {
                 return gap;
             }
@@ -76,7 +80,9 @@ record Holes(long count, long runs, long gaps, long gapRuns) {
         long last = -1;
         long expected = from;
         try (Decompression decompression = new Decompression()) {
-            for (LogCursor cursor = new LogCursor(decompression, offset -> batches, from, to); cursor.offset() < to; cursor.next()) {
+            for (LogCursor cursor = new LogCursor(decompression, offset -> batches, from, to);
+                    cursor.offset() < to;
+                    cursor.next()) {
                 if (covers.test(cursor)) {
                     last = cursor.offset() > expected ? cursor.offset() - 1 : last;
                     expected = cursor.lastOffset() + 1;
@@ -93,7 +99,9 @@ record Holes(long count, long runs, long gaps, long gapRuns) {
         long expected = from;
         long to = batches.nextOffset();
         try (Decompression decompression = new Decompression()) {
-            for (LogCursor cursor = new LogCursor(decompression, offset -> batches, from, to); cursor.offset() < to; cursor.next()) {
+            for (LogCursor cursor = new LogCursor(decompression, offset -> batches, from, to);
+                    cursor.offset() < to;
+                    cursor.next()) {
                 if (cursor.isRecord()) {
                     count += cursor.offset() - expected;
                     runs += cursor.offset() > expected ? 1 : 0;

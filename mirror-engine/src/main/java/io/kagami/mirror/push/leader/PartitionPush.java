@@ -1,7 +1,5 @@
 package io.kagami.mirror.push.leader;
 
-import io.kagami.mirror.push.core.PushConfigs;
-import io.kagami.mirror.push.core.Traces;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
@@ -16,7 +14,9 @@ import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.mirror.push.core.PushProgress;
+import io.kagami.mirror.push.core.Traces;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.Causes;
@@ -43,8 +43,8 @@ final class PartitionPush {
     private static final long RETRY_MAX_MS = 5_000;
     private static final long COMPARE_MS = 10_000;
 
- /** A crash forgets at most so many bytes of markers. */
- private static final long UNSTORED_BYTES_MAX = 16 << 10;
+    /** A crash forgets at most so many bytes of markers. */
+    private static final long UNSTORED_BYTES_MAX = 16 << 10;
 
     private final PushContext context;
     private final MirrorExecutor loop;
@@ -62,7 +62,7 @@ final class PartitionPush {
 
     private long confirmed;
     private long compared;
- private Traces traces;
+    private Traces traces;
 
     /** Until when a write of the previous leader can land, unless that has released the partition. */
     private long inheritedFenceMs;
@@ -107,7 +107,7 @@ final class PartitionPush {
         this.drops = new BufferDrops(context.mirror(), id);
         this.confirmed = store.stored().confirmedOffset();
         this.compared = store.stored().verifiedOffset();
- this.traces = store.stored().traces();
+        this.traces = store.stored().traces();
         this.inheritedFenceMs = loop.elapsedMs() + PushProgress.FENCE_MS;
     }
 
@@ -173,14 +173,17 @@ final class PartitionPush {
             writer.stop(null);
         } else if (writer != null) {
             compareOn();
-            if (sweep.needsCheckpoint(confirmed) || hasNewTraces() || (isComplete() && !progress().equals(store.stored()))) {
+            if (sweep.needsCheckpoint(confirmed)
+                    || hasNewTraces()
+                    || (isComplete() && !progress().equals(store.stored()))) {
                 checkpoint();
             }
             if (push.hasFillers() && writer.isIdle() && loop.elapsedMs() >= retryAtMs) {
                 sweep.advance(confirmed, compared).ifPresent(this::then);
             }
             lookAhead();
- writer.pump(); } else if (roundIndex < 0 && !store.isBusy() && loop.elapsedMs() >= retryAtMs) {
+            writer.pump();
+        } else if (roundIndex < 0 && !store.isBusy() && loop.elapsedMs() >= retryAtMs) {
             if (failure != null && !retired) {
                 then(store.fail(progress().failed(failure), fencedForMs() > 0).thenRun(() -> failure = null));
             } else if (fencedForMs() == 0 && writes) {
@@ -211,7 +214,7 @@ final class PartitionPush {
         Push began = push;
         long number = ++rounds;
         roundIndex = push.index();
- context.shares().refresh(id.topic());
+        context.shares().refresh(id.topic());
         then(Flow.attempt(() -> {
                     LeaderLog local = context.log(id);
                     PushWriter.Checked checked = PushWriter.Checked.of(local);
@@ -260,9 +263,9 @@ final class PartitionPush {
                         .filledTo(raised.origin().fillOffset())
                         .pushedFrom(context.log(id).compactedOffset())))
                 .thenCompose(claim -> {
- traces = claim.traces();
- return deleteFilled(claim);
- })
+                    traces = claim.traces();
+                    return deleteFilled(claim);
+                })
                 .thenCompose(claim -> check.read().thenCompose(log -> {
                     if (log.endOffset() != confirmed) {
                         throw TargetCheck.notYet("the target's end offset is still moving");
@@ -368,7 +371,8 @@ final class PartitionPush {
     /** Whether they should not wait for the next regular checkpoint. */
     private boolean hasNewTraces() {
         Traces stored = store.stored().traces();
-        return !traces.scaled(0).equals(stored.scaled(0)) || traces.surplusBytes() - stored.surplusBytes() > UNSTORED_BYTES_MAX;
+        return !traces.scaled(0).equals(stored.scaled(0))
+                || traces.surplusBytes() - stored.surplusBytes() > UNSTORED_BYTES_MAX;
     }
 
     void onThrottled(long delayMs) {
@@ -500,7 +504,9 @@ final class PartitionPush {
     }
 
     PushStatus status() {
-        boolean complete = isComplete() && store.stored().verifiedOffset() == compared && store.stored().traces().equals(traces);
+        boolean complete = isComplete()
+                && store.stored().verifiedOffset() == compared
+                && store.stored().traces().equals(traces);
         Optional<LeaderLog> log = context.mirror().pushes().log(id);
         List<Notice> notes = new ArrayList<>();
         if (state() == PushState.CHECKING && fencedForMs() > 0) {

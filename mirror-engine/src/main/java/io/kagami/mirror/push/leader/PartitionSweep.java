@@ -1,8 +1,5 @@
 package io.kagami.mirror.push.leader;
 
-import io.kagami.mirror.push.core.FinalConfigs;
-import io.kagami.mirror.push.core.PushConfigs;
-import java.util.function.Function;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.loop.Halt;
@@ -11,8 +8,9 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.core.Fillers;
 import io.kagami.mirror.push.core.Fillers.Proof;
 import io.kagami.mirror.push.core.Fillers.Range;
+import io.kagami.mirror.push.core.FinalConfigs;
 import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.TargetConfigs;
+import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.source.TargetReplicas;
 import io.kagami.mirror.status.TargetLog;
@@ -25,6 +23,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /**
  * A leader's part of the sweeps of one partition, during one round: what it may write, and the proof that the target's cleaner has removed the
@@ -45,7 +44,7 @@ final class PartitionSweep {
     private final BooleanSupplier current;
 
     private final long beganAtMs;
- private final CleanedRange range;
+    private final CleanedRange range;
 
     /** By broker, the offset up to which its replica has no filler. */
     private final Map<Integer, Long> cleaned = new HashMap<>();
@@ -82,7 +81,11 @@ final class PartitionSweep {
 
         this.beganAtMs = context.flow().loop().elapsedMs();
         this.awaitedBroker = target.leader();
-        this.range = new CleanedRange(context, id, this::isPadded, context.configs(id.topic(), push).last().compactionLagMs());
+        this.range = new CleanedRange(
+                context,
+                id,
+                this::isPadded,
+                context.configs(id.topic(), push).last().compactionLagMs());
     }
 
     private Fillers stored() {
@@ -118,7 +121,9 @@ final class PartitionSweep {
             return 0;
         }
         return stored().pending()
-                ? Math.min(log.pushableOffset() - 1, range.filling(push.target().sealBytes()).limit())
+                ? Math.min(
+                        log.pushableOffset() - 1,
+                        range.filling(push.target().sealBytes()).limit())
                 : log.pushableOffset();
     }
 
@@ -141,7 +146,11 @@ final class PartitionSweep {
         long nowMs = context.flow().loop().nowMs();
         return !PushConfigs.toleratesSweep(last, push.isAllPushed()) || (lagMs > 0 && marked)
                 ? now -> markers
-                : now -> new Filling(markers.limit(), sealBytes, false, Math.min(markers.limit() - 1, CleanedRange.cleanableOffset(now, lagMs, nowMs)));
+                : now -> new Filling(
+                        markers.limit(),
+                        sealBytes,
+                        false,
+                        Math.min(markers.limit() - 1, CleanedRange.cleanableOffset(now, lagMs, nowMs)));
     }
 
     /** Starts the next step of the search for the last gap, if one is due. */
@@ -149,7 +158,10 @@ final class PartitionSweep {
         if (push.stage() != Push.Stage.PUSHING || !stored().pending()) {
             return Optional.empty();
         }
-        return context.mirror().pushes().log(id).flatMap(log -> range.advance(log, confirmed, sourceEnd(log) < 0 ? -1 : horizon(log)))
+        return context.mirror()
+                .pushes()
+                .log(id)
+                .flatMap(log -> range.advance(log, confirmed, sourceEnd(log) < 0 ? -1 : horizon(log)))
                 .map(step -> step.exceptionally(failure -> {
                     if (current.getAsBoolean()) {
                         throw new CompletionException(Causes.of(failure));
@@ -182,7 +194,9 @@ final class PartitionSweep {
         goal = Math.min(goal, horizon(log));
         return !isFrozen()
                 && (stored().pending()
-                        ? range.isPushed(confirmed) && compared >= confirmed && (log.pushableOffset() > confirmed || horizon(log) <= confirmed)
+                        ? range.isPushed(confirmed)
+                                && compared >= confirmed
+                                && (log.pushableOffset() > confirmed || horizon(log) <= confirmed)
                         : compared >= goal - 1);
     }
 

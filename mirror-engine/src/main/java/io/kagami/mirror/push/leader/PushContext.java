@@ -1,17 +1,17 @@
 package io.kagami.mirror.push.leader;
 
-import io.kagami.mirror.core.Feature;
-import io.kagami.mirror.push.core.Push;
-import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.log.NotLocalException;
 import io.kagami.log.StaleViewException;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.WriteLease;
 import io.kagami.mirror.copy.fetch.FlightBudget;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.core.Push;
+import io.kagami.mirror.push.core.PushConfigs;
 import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.mirror.source.RangeReader;
 import io.kagami.mirror.source.SourceCluster;
@@ -39,7 +39,7 @@ final class PushContext {
     private final WriteLease<PushWriter> lease;
     private final LogComparer comparer;
     private final TargetScans scans;
- private final ShareOffsets shares;
+    private final ShareOffsets shares;
     private final Map<Slot, PushConnection> connections = new HashMap<>();
     private final Map<Integer, Integer> lastSlots = new HashMap<>();
     private boolean closing;
@@ -52,7 +52,7 @@ final class PushContext {
         this.lease = new WriteLease<>(mirror, PushProgress.FENCE_MS / 2, PushWriter::pump, PushWriter::stop);
         this.comparer = new LogComparer(this, ranges);
         this.scans = new TargetScans(this);
- this.shares = new ShareOffsets(mirror);
+        this.shares = new ShareOffsets(mirror);
     }
 
     LeaderContext mirror() {
@@ -88,7 +88,8 @@ final class PushContext {
     }
 
     PushConfigs configs(String topic, Push push) {
-        return push.configs(mirror.destinationConfigs(mirror.cluster().configs().overrides(topic)), mirror.isRelayed(topic));
+        return push.configs(
+                mirror.destinationConfigs(mirror.cluster().configs().overrides(topic)), mirror.isRelayed(topic));
     }
 
     /** Whether all nodes can store {@link Traces}. */
@@ -176,6 +177,6 @@ final class PushContext {
         connections.clear();
         window.trim();
         comparer.trim();
- shares.clear();
+        shares.clear();
     }
 }

@@ -17,9 +17,9 @@ import java.util.stream.Stream;
 /** How far the push of one partition is behind, and what it has written on this leader. Used on the mirror's loop only. */
 final class PushLag {
     /** A quota delays only some of the requests, so its note outlasts the delay. */
- private static final long QUOTA_NOTE_MS = 10_000;
+    private static final long QUOTA_NOTE_MS = 10_000;
 
- private final PushContext context;
+    private final PushContext context;
     private final MirrorExecutor clock;
     private final MirrorPartition id;
 
@@ -38,7 +38,7 @@ final class PushLag {
 
     private long pushedBytes;
     private long skipped;
- private long quotaUntilMs = Long.MIN_VALUE;
+    private long quotaUntilMs = Long.MIN_VALUE;
 
     PushLag(PushContext context, MirrorPartition id) {
         this.context = context;

@@ -212,7 +212,9 @@ public final class PushLeader implements PushCalls {
     public CompletionStage<PushCost> estimate(
             MirrorPartition partition, Map<String, String> retention, boolean sweeps) {
         LeaderLog log = logOf(partition);
- long nowMs = mirror.executor().nowMs(); return CompletableFuture.supplyAsync( () -> CostEstimate.of(
+        long nowMs = mirror.executor().nowMs();
+        return CompletableFuture.supplyAsync(
+                () -> CostEstimate.of(
                         log,
                         new PushProgress.Origin(0, 0, RemovalCounter.retainedOffset(log.view(), retention, nowMs)),
                         sweeps,
@@ -221,7 +223,8 @@ public final class PushLeader implements PushCalls {
     }
 
     @Override
-    public CompletionStage<Outlook> outlook(MirrorPartition partition, long fromOffset, Map<String, String> retention, long compactionLagMs) {
+    public CompletionStage<Outlook> outlook(
+            MirrorPartition partition, long fromOffset, Map<String, String> retention, long compactionLagMs) {
         LeaderLog log = logOf(partition);
         long nowMs = mirror.executor().nowMs();
         return CompletableFuture.supplyAsync(
@@ -234,10 +237,15 @@ public final class PushLeader implements PushCalls {
 
     /** Also of a mirrored partition. */
     private LeaderLog logOf(MirrorPartition partition) {
-        return mirror.local().log(partition).orElseThrow(() -> new Refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "the log of " + partition + " is offline, or its leader is changing"));
+        return mirror.local()
+                .log(partition)
+                .orElseThrow(() -> new Refused(
+                        Errors.NOT_LEADER_OR_FOLLOWER.code(),
+                        "the log of " + partition + " is offline, or its leader is changing"));
     }
 
-    @Override public CompletionStage<List<PushStatus>> statuses(List<String> topics, boolean compare) {
+    @Override
+    public CompletionStage<List<PushStatus>> statuses(List<String> topics, boolean compare) {
         reconcile();
         List<PartitionPush> parts = topics.stream()
                 .flatMap(topic -> led.getOrDefault(topic, Map.of()).values().stream())

@@ -48,7 +48,7 @@ final class PushWindow {
     private long limit = BYTES_INITIAL;
     private long held;
     private int reading;
- private long throttledUntilMs = Long.MIN_VALUE;
+    private long throttledUntilMs = Long.MIN_VALUE;
 
     /** Of the fastest request so far. */
     private long roundTripMs = Integer.MAX_VALUE;
@@ -92,7 +92,7 @@ final class PushWindow {
             long delayMs = Math.max(rate.delayMs(nowMs), broker.delayMs(nowMs));
             if (delayMs > 0) {
                 throttledUntilMs = nowMs + delayMs + PushLeader.TICK_MS;
- timer = mirror.executor().after(delayMs, this::admit);
+                timer = mirror.executor().after(delayMs, this::admit);
                 return;
             }
             Turn turn = turns.remove();

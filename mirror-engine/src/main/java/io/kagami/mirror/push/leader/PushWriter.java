@@ -1,6 +1,5 @@
 package io.kagami.mirror.push.leader;
 
-import java.util.function.Function;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.loop.Halt;
@@ -16,6 +15,7 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Writes one partition in one generation. It never resends: the first error or unexpected offset ends it. Used on the mirror's loop only. */
@@ -53,13 +53,13 @@ final class PushWriter {
 
     private final Checked checked;
     private final PartitionSweep sweep;
- private final Batching batching;
+    private final Batching batching;
 
     /** Unless it is 0, the writer only advances the target to this offset. */
     private final long fillOffset;
 
- /** Where the real records begin, which can be several rounds later. */
- private final long leadingEnd;
+    /** Where the real records begin, which can be several rounds later. */
+    private final long leadingEnd;
 
     private final Deque<Chunk> chunks = new ArrayDeque<>();
     private final Deque<Write> queued = new ArrayDeque<>();
@@ -85,9 +85,9 @@ final class PushWriter {
     private boolean ordered;
 
     /** Whether it has read a chunk with markers. */
- private boolean marked;
+    private boolean marked;
 
-private boolean stopped;
+    private boolean stopped;
     private Throwable failure;
 
     PushWriter(
@@ -103,13 +103,13 @@ private boolean stopped;
         this.generation = claim.generation();
         this.broker = log.leader();
         this.checked = checked;
- this.leadingEnd = claim.origin().fillOffset();
+        this.leadingEnd = claim.origin().fillOffset();
         this.fillOffset = log.endOffset() < claim.origin().fillOffset()
                 ? Math.min(claim.origin().fillOffset(), log.endOffset() + ADVANCED_OFFSETS_MAX)
                 : 0;
         this.readOffset = log.endOffset();
- this.batching = Batching.of(owner.configs(), owner.target().batchBytes());
- this.marked = claim.traces().marked();
+        this.batching = Batching.of(owner.configs(), owner.target().batchBytes());
+        this.marked = claim.traces().marked();
         TargetLog.Producer producer = log.producer(owner.target().producerId());
         boolean collides = owner.collidedAt() == log.endOffset();
         this.producerEpoch = (short) (producer.epoch() + (collides ? 1 : 0));
@@ -168,12 +168,17 @@ private boolean stopped;
 
     private void read() {
         long from = readOffset;
-        
+
         if (fillOffset > 0) {
             if (sweep.isFrozen()) {
                 return;
             } else if (from < fillOffset) {
-                await(context.window().read((encoder, bytes) -> encoder.advance(from, fillOffset, batching.mergedBytes(), ChunkEncoder.emptyTimestamp(context.log(owner.id()), leadingEnd))));
+                await(context.window()
+                        .read((encoder, bytes) -> encoder.advance(
+                                from,
+                                fillOffset,
+                                batching.mergedBytes(),
+                                ChunkEncoder.emptyTimestamp(context.log(owner.id()), leadingEnd))));
             } else if (chunks.isEmpty()) {
                 stop(null);
             }
@@ -199,8 +204,8 @@ private boolean stopped;
                     .loop()
                     .post(() -> {
                         cancelWait = null;
- owner.lookAhead();
- pump();
+                        owner.lookAhead();
+                        pump();
                     }));
         }
     }
@@ -234,7 +239,7 @@ private boolean stopped;
         }
         chunks.add(chunk);
         marked |= chunk.traces().marked();
-queued.addAll(chunk.writes());
+        queued.addAll(chunk.writes());
         readOffset = chunk.endOffset();
         readBytes = (int)
                 Math.min(ChunkEncoder.READ_BYTES_MAX, 2 * (chunk.partial() ? chunk.sizeInBytes() + 1 : readBytes));
@@ -295,7 +300,10 @@ queued.addAll(chunk.writes());
             owner.onConfirmed(write);
             if (write.endOffset() == chunks.peek().endOffset()) {
                 owner.onTraces(chunks.peek().traces());
- context.window().release(chunks.remove()); } } pump();
+                context.window().release(chunks.remove());
+            }
+        }
+        pump();
         endIfDrained();
     }
 

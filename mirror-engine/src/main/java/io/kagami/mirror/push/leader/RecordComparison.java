@@ -217,7 +217,8 @@ final class RecordComparison {
         } else if (pushed && isUnconfirmedGap(offset)) {
             onlyOnTarget.add(theirs.batch());
             difference = Objects.requireNonNullElse(difference, StatusCode.PUSH_UNVERIFIABLE.of(offset));
-        } else if (offset < local.startOffset() && (!pushed || offset >= rules.known().origin().fillOffset())) {
+        } else if (offset < local.startOffset()
+                && (!pushed || offset >= rules.known().origin().fillOffset())) {
             onlyOnTarget.add(theirs.batch());
         } else if (!pushed && mayBeStray(theirs)) {
             strays.add(new Stray(copyOf(theirs.record().key()), offset, theirs.batch()));

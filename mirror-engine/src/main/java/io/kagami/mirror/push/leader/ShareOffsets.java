@@ -3,6 +3,7 @@ package io.kagami.mirror.push.leader;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -11,7 +12,6 @@ import java.util.Map;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import io.kagami.mirror.ports.LocalGroups.Standing;
 
 /** Knows where this cluster's share groups are in the pushed topics. One lookup serves all of them. Used on the mirror's loop only. */
 final class ShareOffsets {
@@ -39,7 +39,10 @@ final class ShareOffsets {
         refresh(at.topic());
         return !groups.containsKey(at.topic())
                 ? 0
-                : groups.get(at.topic()).stream().mapToLong(group -> Math.max(0, group.offset(at))).min().orElse(Long.MAX_VALUE);
+                : groups.get(at.topic()).stream()
+                        .mapToLong(group -> Math.max(0, group.offset(at)))
+                        .min()
+                        .orElse(Long.MAX_VALUE);
     }
 
     void refresh(String topic) {
@@ -56,18 +59,26 @@ final class ShareOffsets {
                 mirror.groups().standings(topics),
                 all -> {
                     reading = false;
-                    topics.forEach(name -> groups.put(name, all.values().stream().filter(group -> shares(group, name)).toList()));
+                    topics.forEach(name -> groups.put(
+                            name,
+                            all.values().stream()
+                                    .filter(group -> shares(group, name))
+                                    .toList()));
                 },
                 failure -> {
                     reading = false;
                     retryAtMs = mirror.executor().elapsedMs() + PushLeader.TICK_MS;
-                    LOG.atDebug().addKeyValue("reason", Texts.reason(failure)).log("Failed to look up the share groups of pushed topics");
+                    LOG.atDebug()
+                            .addKeyValue("reason", Texts.reason(failure))
+                            .log("Failed to look up the share groups of pushed topics");
                 });
     }
 
     private static boolean shares(Standing group, String topic) {
         return group.type() == GroupPosition.Type.SHARE
-                && (group.subscribed().contains(topic) || group.offsets().keySet().stream().anyMatch(at -> at.topic().equals(topic)));
+                && (group.subscribed().contains(topic)
+                        || group.offsets().keySet().stream()
+                                .anyMatch(at -> at.topic().equals(topic)));
     }
 
     void clear() {

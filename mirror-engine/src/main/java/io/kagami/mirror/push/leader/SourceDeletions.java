@@ -40,8 +40,7 @@ final class SourceDeletions {
 
     /** A target that had records of its own, as a former source does, may have the only copy of the older ones. */
     private static boolean isBehind(LeaderLog log, PushProgress progress) {
-        return progress.isAllPushed()
-                && log.deletedOffset() > progress.origin().fillOffset();
+        return progress.isAllPushed() && log.deletedOffset() > progress.origin().fillOffset();
     }
 
     /** Raises the offset at which the target must start. The first time, an empty deletion shows whether the principal may do that. */

@@ -1,6 +1,5 @@
 package io.kagami.mirror.push.leader;
 
-import java.util.concurrent.atomic.AtomicBoolean;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.core.PartitionName;
@@ -12,6 +11,7 @@ import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.RecordCursor;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -53,10 +53,10 @@ final class TargetScans {
             KeyDigest keys = new KeyDigest(KeyDigest.SLOTS_MAX, tombstoneOffset);
             AtomicLong lastFiller = new AtomicLong(-1);
             AtomicBoolean padded = new AtomicBoolean();
- Consumer<RecordCursor> each = record -> {
+            Consumer<RecordCursor> each = record -> {
                 if (FillerRecords.isFiller(record)) {
                     lastFiller.lazySet(record.offset());
- padded.lazySet(FillerRecords.isPadded(record));
+                    padded.lazySet(FillerRecords.isPadded(record));
                 } else {
                     keys.add(record);
                 }

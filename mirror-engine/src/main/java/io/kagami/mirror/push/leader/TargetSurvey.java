@@ -1,6 +1,5 @@
 package io.kagami.mirror.push.leader;
 
-import io.kagami.mirror.push.core.Traces;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.NotLocalException;
@@ -19,6 +18,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.core.Fillers;
 import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.PushProgress;
+import io.kagami.mirror.push.core.Traces;
 import io.kagami.mirror.push.leader.RecordComparison.Result;
 import io.kagami.mirror.push.leader.RecordComparison.Rules;
 import io.kagami.mirror.status.TargetLog;
@@ -196,7 +196,7 @@ final class TargetSurvey {
 
     private CompletableFuture<Survey> result(History history, Notice difference) {
         Deletions deletions = Deletions.of(context.mirror(), id);
- Traces traces = traces(history);
+        Traces traces = traces(history);
         return context.flow().on(context.scan(id, 0, local -> {
             PushProgress start = start(history.known(), local).with(traces);
             Notice tail = difference == null && log.endOffset() > local.lastStableOffset()
@@ -247,7 +247,9 @@ final class TargetSurvey {
                 0,
                 PushProgress.NO_OWNER,
                 null,
-                log.isEmpty() ? Fillers.NONE : known.fillers().with(null), Traces.NONE); }
+                log.isEmpty() ? Fillers.NONE : known.fillers().with(null),
+                Traces.NONE);
+    }
 
     /** What earlier pushes have left. */
     private Traces traces(History history) {
@@ -256,7 +258,10 @@ final class TargetSurvey {
         }
         return log.isEmpty()
                 ? Traces.NONE.continuing(true)
-                : history.known().traces().continuing(history.producerId() != Rules.NO_PRODUCER && history.known().isAllPushed());
+                : history.known()
+                        .traces()
+                        .continuing(history.producerId() != Rules.NO_PRODUCER
+                                && history.known().isAllPushed());
     }
 
     CompletableFuture<HistoryStep> compareHistory(long from) {

@@ -5,6 +5,7 @@ import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.push.core.Traces;
 import io.kagami.protocol.records.BatchView;
+
 /** Finds the {@link Traces} that a push leaves on the target. */
 final class TraceEstimate {
     static final int MARKER_BYTES = 78;
@@ -27,11 +28,18 @@ final class TraceEstimate {
             BatchView batch = each.view();
             if (batch.lastOffset() >= from && batch.lastOffset() < to) {
                 replacedBytes += each.isHidden() ? batch.sizeInBytes() : 0;
-                stops += batch.control() && ControlRecord.of(batch.bytes(), 0).type() == ControlRecord.MIRROR_PID_RESET ? 1 : 0;
+                stops += batch.control() && ControlRecord.of(batch.bytes(), 0).type() == ControlRecord.MIRROR_PID_RESET
+                        ? 1
+                        : 0;
                 appendTimes |= each.visible() && batch.logAppendTime();
             }
         }
-        return new Traces(false, markers > 0, markers > stops, appendTimes, markers == 0 ? 0 : markers * MARKER_BYTES - replacedBytes);
+        return new Traces(
+                false,
+                markers > 0,
+                markers > stops,
+                appendTimes,
+                markers == 0 ? 0 : markers * MARKER_BYTES - replacedBytes);
     }
 
     /**
@@ -43,12 +51,14 @@ final class TraceEstimate {
         Traces sum = Traces.NONE;
         boolean gaps = false;
         long end = log.lastStableOffset();
-        long offset = Math.max(from, Math.max(log.view().startOffset(), log.view().localStartOffset()));
+        long offset =
+                Math.max(from, Math.max(log.view().startOffset(), log.view().localStartOffset()));
         for (int left = SAMPLES; offset < end; left--) {
             Batches read = Batches.await(log, offset, SAMPLE_BYTES);
             long next = Math.max(read.nextOffset(), offset + (end - offset) / left);
             long gap = Holes.lastGap(read, offset, read.nextOffset());
-            long unfilled = Math.max(offset, Holes.lastGap(read, offset, Math.min(read.nextOffset(), fillableOffset)) + 1);
+            long unfilled =
+                    Math.max(offset, Holes.lastGap(read, offset, Math.min(read.nextOffset(), fillableOffset)) + 1);
             Holes holes = Holes.exact(read, unfilled);
             // A single run, such as a failover leaves, says nothing about the unread offsets.
             double weight = holes.runs() > 1 ? (double) (next - offset) / (read.nextOffset() - offset) : 1;

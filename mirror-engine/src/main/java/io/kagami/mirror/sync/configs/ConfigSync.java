@@ -1,6 +1,5 @@
 package io.kagami.mirror.sync.configs;
 
-import io.kagami.mirror.sync.configs.core.UnsyncedConfigs;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -23,6 +22,7 @@ import io.kagami.mirror.sync.configs.core.Offloading;
 import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.mirror.sync.configs.core.SourcePolicy;
 import io.kagami.mirror.sync.configs.core.SubstituteConfigs;
+import io.kagami.mirror.sync.configs.core.UnsyncedConfigs;
 import io.kagami.mirror.sync.timer.SyncTimer;
 import io.kagami.mirror.sync.timer.SyncTimer.Outcome;
 import io.kagami.protocol.Printable;
@@ -535,7 +535,9 @@ public final class ConfigSync {
             }
             if (mirror.cluster().supports(Feature.FORMAT_11)) {
                 wanted.compute(RetentionRules.SOURCE_MIN_ISR, (key, before) -> MinIsr.toStore(inputs.source()));
-            wanted.compute(RetentionRules.SOURCE_CONFIGS, (key, before) -> UnsyncedConfigs.toStore(destination, inputs.source()));
+                wanted.compute(
+                        RetentionRules.SOURCE_CONFIGS,
+                        (key, before) -> UnsyncedConfigs.toStore(destination, inputs.source()));
             }
             wanted.remove(RetentionRules.SOURCE_POLICY);
             return destination.changesTo(inputs.accept() ? wanted : withSourcePolicy(wanted, inputs.source()));

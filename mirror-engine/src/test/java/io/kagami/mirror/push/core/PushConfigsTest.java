@@ -1,5 +1,7 @@
 package io.kagami.mirror.push.core;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.EffectiveConfigs;
 import io.kagami.mirror.sync.configs.core.RetentionRules;
@@ -8,8 +10,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import static org.assertj.core.api.Assertions.assertThat;
-
 import org.junit.jupiter.api.Test;
 
 class PushConfigsTest {
@@ -60,8 +60,10 @@ class PushConfigsTest {
     /** This cluster's configs after a sync. */
     private static DestinationConfigs synced(Map<String, String> onSource, Set<String> overridden) {
         EffectiveConfigs source = EffectiveConfigs.of(onSource, overridden);
-        Map<String, String> overrides = new HashMap<>(local(Map.of()).synced(source, true).overrides());
-        overrides.compute(RetentionRules.SOURCE_CONFIGS, (key, none) -> UnsyncedConfigs.toStore(local(Map.of()), source));
+        Map<String, String> overrides =
+                new HashMap<>(local(Map.of()).synced(source, true).overrides());
+        overrides.compute(
+                RetentionRules.SOURCE_CONFIGS, (key, none) -> UnsyncedConfigs.toStore(local(Map.of()), source));
         return local(overrides);
     }
 
@@ -70,7 +72,8 @@ class PushConfigsTest {
     }
 
     private static Map<String, String> forPush(TargetConfigs before, DestinationConfigs local) {
-        return push(before, local).forPush(before, push(before, local).messageLimits().get(0));
+        return push(before, local)
+                .forPush(before, push(before, local).messageLimits().get(0));
     }
 
     private static Map<String, String> afterHandover(TargetConfigs before, DestinationConfigs local) {
@@ -80,7 +83,9 @@ class PushConfigsTest {
     private static Map<String, String> afterHandover(TargetConfigs before, PushConfigs push) {
         Map<String, String> changes = push.forPush(before, push.messageLimits().get(0));
         TargetConfigs pushed = before.with(changes, NEW);
-        return pushed.with(new ConfigChanges(push, List.of()).remembering(changes).afterHandover(pushed), NEW).overrides();
+        return pushed.with(
+                        new ConfigChanges(push, List.of()).remembering(changes).afterHandover(pushed), NEW)
+                .overrides();
     }
 
     @Test
@@ -88,7 +93,17 @@ class PushConfigsTest {
         Map<String, String> overrides = Map.of("cleanup.policy", "compact", "message.timestamp.type", "LogAppendTime");
 
         assertThat(forPush(target(overrides), local(overrides)))
-                .isEqualTo(Map.of("retention.ms", "-1", "max.message.bytes", "104857600", "message.timestamp.type", "CreateTime", "cleanup.policy", "delete", "segment.ms", "315360000000"));
+                .isEqualTo(Map.of(
+                        "retention.ms",
+                        "-1",
+                        "max.message.bytes",
+                        "104857600",
+                        "message.timestamp.type",
+                        "CreateTime",
+                        "cleanup.policy",
+                        "delete",
+                        "segment.ms",
+                        "315360000000"));
         assertThat(afterHandover(target(overrides), local(overrides))).isEqualTo(overrides);
     }
 
@@ -98,7 +113,9 @@ class PushConfigsTest {
         FinalConfigs last = push(NEW, local).last();
         PushConfigs sweeping = new PushConfigs(last, PushConfigs.sealBytes(last));
 
-        assertThat(forPush(NEW, local)).containsEntry("segment.bytes", "1048576").containsEntry("segment.ms", "100");
+        assertThat(forPush(NEW, local))
+                .containsEntry("segment.bytes", "1048576")
+                .containsEntry("segment.ms", "100");
         assertThat(sweeping.forSweep(NEW)).containsEntry("segment.bytes", "1048576");
         assertThat(forPush(NEW, local(Map.of()))).doesNotContainKeys("segment.bytes", "segment.ms");
     }
@@ -114,7 +131,9 @@ class PushConfigsTest {
     void theLeastMessageLimitTakesAPaddedFiller() {
         FinalConfigs last = push(NEW, local(Map.of())).last();
 
-        assertThat(new PushConfigs(last, 0).messageLimits()).startsWith(100L << 20, 50L << 20).endsWith(600_000L);
+        assertThat(new PushConfigs(last, 0).messageLimits())
+                .startsWith(100L << 20, 50L << 20)
+                .endsWith(600_000L);
         assertThat(new PushConfigs(last, 1_052_672).messageLimits()).endsWith(1_052_672L);
     }
 
@@ -136,7 +155,12 @@ class PushConfigsTest {
 
         assertThat(changes).containsAllEntriesOf(tiered);
         assertThat(afterHandover(NEW, local)).isEqualTo(tiered);
-        assertThat(pushed.with(new ConfigChanges(push(NEW, local), List.of()).remembering(changes).afterPush(pushed), NEW).overrides())
+        assertThat(pushed.with(
+                                new ConfigChanges(push(NEW, local), List.of())
+                                        .remembering(changes)
+                                        .afterPush(pushed),
+                                NEW)
+                        .overrides())
                 .isEqualTo(Map.of(TIERED, "true"));
         assertThat(push(oldTarget(), local).last().lacksTiering()).isTrue();
         assertThat(push(NEW, local).last().lacksTiering()).isFalse();
@@ -144,7 +168,8 @@ class PushConfigsTest {
 
     @Test
     void smallAndInheritedSegmentsArriveAsFarAsTheTargetAllows() {
-        DestinationConfigs local = synced(Map.of("segment.bytes", "100000", "segment.ms", "900"), Set.of("segment.bytes"));
+        DestinationConfigs local =
+                synced(Map.of("segment.bytes", "100000", "segment.ms", "900"), Set.of("segment.bytes"));
 
         assertThat(afterHandover(NEW, local)).isEqualTo(Map.of("segment.bytes", "1048576", "segment.ms", "900"));
         assertThat(afterHandover(oldTarget(), local)).containsEntry("segment.bytes", "100000");
@@ -165,7 +190,8 @@ class PushConfigsTest {
 
         assertThat(PushConfigs.toleratesSweep(push(NEW, local).last(), true)).isTrue();
         assertThat(PushConfigs.toleratesSweep(push(NEW, local).last(), false)).isFalse();
-        assertThat(PushConfigs.toleratesSweep(push(lagging, local).last(), false)).isFalse();
+        assertThat(PushConfigs.toleratesSweep(push(lagging, local).last(), false))
+                .isFalse();
     }
 
     @Test
@@ -175,14 +201,16 @@ class PushConfigsTest {
         assertThat(afterHandover(NEW, local(changed))).isEqualTo(Map.of("retention.ms", "9000", "segment.ms", "7"));
         assertThat(push(NEW, local(changed)).last().shorterRetention()).isEmpty();
         assertThat(afterHandover(NEW, local(changed, "retention.ms"))).isEqualTo(Map.of("segment.ms", "7"));
-        assertThat(push(NEW, local(changed, "retention.ms")).last().shorterRetention()).containsExactly("retention.ms");
+        assertThat(push(NEW, local(changed, "retention.ms")).last().shorterRetention())
+                .containsExactly("retention.ms");
     }
 
     @Test
     void aValueInAnotherSpellingIsInEffect() {
         TargetConfigs configs = target(Map.of("cleanup.policy", "compact,delete", "retention.ms", "-1"));
 
-        assertThat(configs.lacking(Map.of("cleanup.policy", "compact, delete", "retention.ms", "5"))).containsOnlyKeys("retention.ms");
+        assertThat(configs.lacking(Map.of("cleanup.policy", "compact, delete", "retention.ms", "5")))
+                .containsOnlyKeys("retention.ms");
     }
 
     @Test
@@ -194,11 +222,21 @@ class PushConfigsTest {
 
         for (Map<String, String> ofPush : List.of(
                 Map.of("retention.ms", "-1", "max.message.bytes", "1200000", "min.compaction.lag.ms", UNLIMITED),
-                Map.of("retention.ms", "-1", "max.message.bytes", "104857600", "segment.bytes", "104857600", "cleanup.policy", "delete"))) {
+                Map.of(
+                        "retention.ms",
+                        "-1",
+                        "max.message.bytes",
+                        "104857600",
+                        "segment.bytes",
+                        "104857600",
+                        "cleanup.policy",
+                        "delete"))) {
             TargetConfigs pushed = before.with(ofPush, NEW);
 
             assertThat(push.mayHaveLeft(pushed)).isTrue();
-            assertThat(pushed.with(new ConfigChanges(push, List.of()).afterPush(pushed), NEW).overrides()).isEqualTo(overrides);
+            assertThat(pushed.with(new ConfigChanges(push, List.of()).afterPush(pushed), NEW)
+                            .overrides())
+                    .isEqualTo(overrides);
         }
     }
 
@@ -206,7 +244,8 @@ class PushConfigsTest {
     void aRelayKeepsAnOverrideThatEqualsTheDefaultOfTheTarget() {
         Map<String, String> overrides = Map.of("retention.ms", DEFAULTS.get("retention.ms"));
 
-        assertThat(afterHandover(NEW, new PushConfigs(new FinalConfigs(NEW.original(), local(overrides), true), 0))).isEqualTo(overrides);
+        assertThat(afterHandover(NEW, new PushConfigs(new FinalConfigs(NEW.original(), local(overrides), true), 0)))
+                .isEqualTo(overrides);
         assertThat(afterHandover(NEW, local(overrides))).isEmpty();
     }
 }

@@ -1,8 +1,5 @@
 package io.kagami.mirror.push.leader;
 
-import java.util.HashSet;
-import java.util.Set;
-import java.util.stream.LongStream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,12 +10,15 @@ import io.kagami.protocol.records.MalformedRecords;
 import io.kagami.protocol.records.PlainBatches;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
@@ -91,7 +91,7 @@ class ChunkEncoderTest {
             }
             Batches log = Batches.of(bytes.flip(), next -> aborted, end);
             long lastHole = Holes.last(log, 0, end);
- Filling filling = new Filling(lastHole + 1, sealBytes, true, lastHole);
+            Filling filling = new Filling(lastHole + 1, sealBytes, true, lastHole);
             Map<Long, SimpleRecord> target = new TreeMap<>();
             long offset = 0;
             long afterFiller = sealBytes;
@@ -104,7 +104,9 @@ class ChunkEncoderTest {
                 for (Write write : encoder.encode(
                                 new Batches(
                                         read, read.get(read.size() - 1).view().lastOffset() + 1),
-                                from, upTo(20_000), filling)
+                                from,
+                                upTo(20_000),
+                                filling)
                         .writes()) {
                     assertThat(write.offset()).isEqualTo(offset);
                     assertThat(write.isMarkers()).as("seed %d", seed).isFalse();
@@ -187,7 +189,8 @@ class ChunkEncoderTest {
                             .filter(batch -> batch.view().lastOffset() >= position)
                             .toList(),
                     log.nextOffset());
-            for (Write write : encoder.encode(read, end, upTo(batchBytes), MARKERS).writes()) {
+            for (Write write :
+                    encoder.encode(read, end, upTo(batchBytes), MARKERS).writes()) {
                 assertThat(write.offset()).isEqualTo(end);
                 end += write.isMarkers() ? write.count() : append(write, target);
             }
@@ -234,8 +237,14 @@ class ChunkEncoderTest {
     /** Each batch has one record, whose timestamp is its offset. */
     private List<Long> counts(int batches, Batching limits) {
         ByteBuffer log = ByteBuffer.allocate(1 << 20);
-        IntStream.range(0, batches).forEach(offset -> log.put(new BatchBuilder(Codec.NONE).baseOffset(offset).append(offset, null, new byte[1]).build()));
-        return encoder.encode(Batches.of(log.flip(), next -> List.of(), batches), 0, limits, MARKERS).writes().stream().map(Write::count).toList();
+        IntStream.range(0, batches)
+                .forEach(offset -> log.put(new BatchBuilder(Codec.NONE)
+                        .baseOffset(offset)
+                        .append(offset, null, new byte[1])
+                        .build()));
+        return encoder.encode(Batches.of(log.flip(), next -> List.of(), batches), 0, limits, MARKERS).writes().stream()
+                .map(Write::count)
+                .toList();
     }
 
     @Test
@@ -247,9 +256,14 @@ class ChunkEncoderTest {
 
     @Test
     void aBatchThatTheTopicWouldRejectIsSplit() {
-        ByteBuffer batch = new BatchBuilder(Codec.NONE).append(1, null, new byte[600]).append(1, null, new byte[600]).build();
+        ByteBuffer batch = new BatchBuilder(Codec.NONE)
+                .append(1, null, new byte[600])
+                .append(1, null, new byte[600])
+                .build();
 
-        assertThat(encoder.encode(Batches.of(batch, next -> List.of(), 2), 0, new Batching(1_000, 1_000, 0, 0), MARKERS).writes()).hasSize(2);
+        assertThat(encoder.encode(Batches.of(batch, next -> List.of(), 2), 0, new Batching(1_000, 1_000, 0, 0), MARKERS)
+                        .writes())
+                .hasSize(2);
     }
 
     @Test
@@ -263,17 +277,23 @@ class ChunkEncoderTest {
                 end = appendBatch(random, CompressionType.forId(seed % 5), end, bytes, aborted, new TreeMap<>());
             }
             Set<Long> taken = new HashSet<>();
-            MemoryRecords.readableRecords(bytes.flip().duplicate()).records().forEach(record -> taken.add(record.offset()));
+            MemoryRecords.readableRecords(bytes.flip().duplicate())
+                    .records()
+                    .forEach(record -> taken.add(record.offset()));
             long from = random.nextLong(end);
             long to = random.nextLong(from, end + 1);
 
             assertThat(Holes.lastGap(Batches.of(bytes, next -> aborted, end), from, to))
                     .as("seed %d", seed)
-                    .isEqualTo(LongStream.range(from, to).filter(offset -> !taken.contains(offset)).max().orElse(-1));
+                    .isEqualTo(LongStream.range(from, to)
+                            .filter(offset -> !taken.contains(offset))
+                            .max()
+                            .orElse(-1));
         }
     }
 
-    @Test void aCorruptBatchGetsNoNewChecksum() {
+    @Test
+    void aCorruptBatchGetsNoNewChecksum() {
         ByteBuffer batch = new BatchBuilder(Codec.NONE)
                 .append(1, null, new byte[100])
                 .build()

@@ -40,7 +40,8 @@ class EvictedPushTest {
             assertThat(encoder.read(leader, 0, 1000, new Batching(1000, 1000, 0, 0), Filling.markersBelow(4))
                             .writes())
                     .containsExactly(Write.markers(Write.Kind.DELETED, 0, 1));
-            assertThatThrownBy(() -> encoder.read(leader, 1, 1000, new Batching(1000, 1000, 0, 0), Filling.markersBelow(4)))
+            assertThatThrownBy(() ->
+                            encoder.read(leader, 1, 1000, new Batching(1000, 1000, 0, 0), Filling.markersBelow(4)))
                     .isInstanceOf(NotLocalException.class);
             assertThat(encoder.read(leader, 3, 1000, new Batching(1000, 1000, 0, 0), Filling.markersBelow(4))
                             .writes())

@@ -47,7 +47,9 @@ public final class RetentionRules {
             COMPACTION_HELD,
             ACCEPTED,
             SOURCE_POLICY,
-            SOURCE_MIN_ISR, SOURCE_CONFIGS, SUBSTITUTES,
+            SOURCE_MIN_ISR,
+            SOURCE_CONFIGS,
+            SUBSTITUTES,
             StartOffsets.CONFIG);
 
     /** The markers that DescribeConfigs omits, so that no tool takes them for a drift of the topic's configs. */
