@@ -127,8 +127,9 @@ public interface PushCalls {
     /**
      * @param gaps whether the log has offsets that no batch has, and that would become markers
      * @param sizeInBytes of the log on this cluster
+     * @param recordBytes the largest record takes at least so many
      */
-    record Outlook(Traces traces, boolean gaps, long sizeInBytes) {}
+ record Outlook(Traces traces, boolean gaps, long sizeInBytes, long recordBytes) {}
 
     /**
      * What a push from this offset would leave on the target. A buffer knows only the start of its source's log. Requires format version 11.

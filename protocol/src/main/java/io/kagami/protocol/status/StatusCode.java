@@ -1364,6 +1364,9 @@ public enum StatusCode {
             "somebody else has set {configs} on the target, which would alter pushed records; undo that, or end the push with --off and start it again"),
     PUSH_CONFIGS_REFUSED(
             DIFFERS, "the target refuses {configs}, which the {step} needs: {reason}", Remedy.ALLOW_TARGET_CONFIGS),
+    PUSH_RECORD_TOO_LARGE(
+            DIFFERS,
+            "the topic has a record of {bytes} bytes, and Kafka neither stores nor replicates one above segment.bytes={limit}; raise that config"),
     PUSH_UNTIERED(
             DIFFERS, "the source's topic has tiered storage, which the target refuses: {reason}", Remedy.TIER_TARGET),
     PUSH_NEEDS_CLEANER(

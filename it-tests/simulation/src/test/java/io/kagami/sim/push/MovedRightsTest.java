@@ -171,7 +171,18 @@ class MovedRightsTest {
     }
 
     @Test
-    void theAuthorizersAreComparedBeforeTheFirstWrite() {
+    void aHandoverRefusesATargetThatHasLostADenyForReaders() {
+        simulate(world -> {
+            Acl allow = prefixed(AclOperation.READ, ALLOW);
+            move(world, false, allow, prefixed(AclOperation.READ, DENY));
+            world.source.acls = new DescribeAclsResponseData().setResources(AclMessages.resources(List.of(allow)));
+
+            assertThat(refusal(world.operator.handOver(TOPIC, HANDOVER_MS))).contains(StatusCode.PUSH_TARGET_OPEN);
+            world.requireWritable();
+        });
+    }
+
+    @Test void theAuthorizersAreComparedBeforeTheFirstWrite() {
         simulate(world -> {
             world.mirrorTopic();
             sync(world, prefixed(AclOperation.WRITE, ALLOW));

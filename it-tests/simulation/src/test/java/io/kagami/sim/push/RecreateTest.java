@@ -203,19 +203,19 @@ class RecreateTest {
             onFirst(world, ApiKeys.CREATE_TOPICS, () -> true, () -> world.source
                     .configs
                     .get(TOPIC)
-                    .put("segment.ms", "5000"));
+                    .put("delete.retention.ms", "5000"));
 
             assertThat(refusal(world.operator.push(TOPIC, Permit.RECREATE)))
                     .containsExactly(StatusCode.PUSH_PLAN_OUTDATED);
             assertThat(world.log(0)).isSameAs(before);
 
             ok(world.operator.push(TOPIC, Permit.RECREATE));
-            assertThat(world.source.configs.get(TOPIC)).containsEntry("segment.ms", "5000");
+            assertThat(world.source.configs.get(TOPIC)).containsEntry("delete.retention.ms", "5000");
         });
     }
 
     @ParameterizedTest
-    @CsvSource({"cleanup.policy, compact", "max.message.bytes, 2000", "segment.bytes, 1048576"})
+    @CsvSource({"cleanup.policy, compact", "max.message.bytes, 2000"})
     @Tag("full")
     void recordsFromBeforeAConfigChangeArePushed(String key, String value) {
         simulate(world -> {
@@ -230,6 +230,25 @@ class RecreateTest {
             assertThat(world.awaitPushed()).isEmpty();
             ok(world.operator.handOver(TOPIC, HANDOVER_MS));
             world.requireConfigsRestored();
+        });
+    }
+
+
+    @Test
+    void aRecordThatNoFollowerCouldCopyIsRefusedBeforeTheDeletion() {
+        simulate(world -> {
+            world.configs.put("max.message.bytes", "2000000");
+            failOver(world);
+            world.writer.produce(0, Compression.NONE, new SimpleRecord(world.source.env.wallMs(), new byte[1_100_000]));
+            world.setConfig("segment.bytes", "1048576");
+            SourceLog before = world.log(0);
+
+            assertThat(refusal(world.operator.push(TOPIC, Permit.RECREATE))).contains(StatusCode.PUSH_RECORD_TOO_LARGE);
+            assertThat(world.log(0)).isSameAs(before);
+
+            world.setConfig("segment.bytes", "2000000");
+            ok(world.operator.push(TOPIC, Permit.RECREATE));
+            assertThat(world.awaitPushed()).isEmpty();
         });
     }
 }

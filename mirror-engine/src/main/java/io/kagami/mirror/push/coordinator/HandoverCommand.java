@@ -131,9 +131,10 @@ final class HandoverCommand implements Runnable {
         if (open.isEmpty() || !refusals.isEmpty() || operation.isResumed()) {
             return completedFuture(null);
         }
-        return peers.flow()
-                .each(open, PushPeers.TOPICS_AT_ONCE, topic -> peers.flow()
-                        .retry(Math.min(PushPeers.RETRY_MS, operation.request().timeoutMs()), () -> checkConfigs(topic))
+        TargetAccess access = new TargetAccess(peers, open.stream().map(PushedTopic::name).toList());
+        // An undo returns the topic to the cluster whose ACLs it had.
+        boolean undo = operation.request().selection().permits().contains(Permit.UNDO);
+        return peers.flow().each(open, PushPeers.TOPICS_AT_ONCE, topic -> peers.flow().retry(Math.min(PushPeers.RETRY_MS, operation.request().timeoutMs()), () -> checkConfigs(topic))
                         .exceptionally(failure -> {
                             refusals.add(PushResults.refused(
                                     topic.name(),
@@ -148,11 +149,9 @@ final class HandoverCommand implements Runnable {
                 .thenCompose(checked -> refuseUnlessForced(groups::otherTypes))
                 .thenCompose(checked -> refuseUnlessForced(groups::trialCommits))
                 .thenCompose(checked -> refuseUnlessForced(this::compactionGap))
+.thenCompose(checked -> undo ? completedFuture(null) : refuseUnlessForced(access::exposure))
                 .thenCompose(checked -> refusals.isEmpty()
-                        ? new TargetAccess(
-                                        peers,
-                                        open.stream().map(PushedTopic::name).toList())
-                                .differences()
+                        ? access.differences()
                         : completedFuture(List.<Notice>of()))
                 .thenAccept(found -> {
                     found.forEach(operation::warn);

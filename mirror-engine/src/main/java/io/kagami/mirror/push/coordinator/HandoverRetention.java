@@ -110,16 +110,4 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
     private boolean hasUncountedMarkers() {
         return topic.push().target().sealBytes() == 0 && peers.mirror().compacted(topic.name());
     }
-
-    /** The refusal of the first partition whose markers would take it above the limit. */
-    static Optional<Notice> excess(List<PushCalls.Outlook> partitions, OptionalLong limit) {
-        for (int number = 0; number < partitions.size() && limit.isPresent(); number++) {
-            Traces traces = partitions.get(number).traces();
-            long bytes = partitions.get(number).sizeInBytes() + traces.surplusBytes();
-            if (traces.inflate(limit.getAsLong()) && bytes > limit.getAsLong()) {
-                return Optional.of(StatusCode.PUSH_EXCEEDS_RETENTION.of(number, bytes, limit.getAsLong()));
-            }
-        }
-        return Optional.empty();
-    }
 }

@@ -116,8 +116,8 @@ record PushPeers(
                 topics(), found, found.partitions(), new TargetTopics.Template(found.replicas(), configs));
     }
 
-    /** Empty until all nodes have format 11. See {@link PushCalls#outlook}. */
-    CompletableFuture<List<PushCalls.Outlook>> outlooks(
+    /** See {@link PushCalls#outlook}. */
+    CompletableFuture<PushOutlook> outlook(
             LocalTopic topic,
             ToLongFunction<MirrorPartition> from,
             Map<String, String> retention,
@@ -128,7 +128,7 @@ record PushPeers(
                                 : List.<MirrorPartition>of(),
                         PARTITIONS_AT_ONCE,
                         id -> atLeader(
-                                id, leader -> leader.outlook(id, from.applyAsLong(id), retention, compactionLagMs)));
+                                id, leader -> leader.outlook(id, from.applyAsLong(id), retention, compactionLagMs))).thenApply(PushOutlook::new);
     }
 
     /** A push keeps the batches that share groups have yet to consume, so it gives the mirror of a relayed topic some time to find them. */

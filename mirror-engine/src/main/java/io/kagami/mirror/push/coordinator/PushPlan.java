@@ -553,13 +553,14 @@ final class PushPlan {
             return completedFuture(null);
         }
         FinalConfigs last = configs().last();
-        return peers.outlooks(local, this::firstOffset, Map.of(), noFillers == null ? last.compactionLagMs() : -1)
-                .thenCompose(outlooks -> {
-                    traces = outlooks.stream().map(PushCalls.Outlook::traces).toList();
+        return peers.outlook(local, this::firstOffset, Map.of(), noFillers == null ? last.compactionLagMs() : -1)
+                .thenCompose(outlook -> {
+                    traces = outlook.traces();
                     notices.addAll(Traces.notices(traces));
-                    HandoverRetention.excess(outlooks, last.sizeLimit())
+                    outlook.excess(last)
                             .ifPresent((acceptsConfigs ? notices : refusals)::add);
-                    if (outlooks.stream().anyMatch(PushCalls.Outlook::gaps) && needsFillers(last)) {
+                    outlook.oversize(last).ifPresent(refusals::add);
+ if (outlook.hasUnfilledGaps() && needsFillers(last)) {
                         refusals.add(StatusCode.PUSH_NEEDS_CLEANER.of(
                                 noFillers == null
                                         ? "the records before them are younger than min.compaction.lag.ms"

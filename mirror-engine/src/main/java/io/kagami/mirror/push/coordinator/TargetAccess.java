@@ -69,8 +69,19 @@ final class TargetAccess {
 
     /** Fails with a {@link Halt} if the push would give the topic's records to a reader that this cluster keeps from them. */
     CompletableFuture<Void> requireProtection(String topic) {
-        if (!local.hasAuthorizer() || !peers.mirror().config().syncs().syncsAcls()) {
-            return CompletableFuture.completedFuture(null);
+        return exposure(topic).thenAccept(found -> found.ifPresent(cause -> {
+            throw new Halt(cause);
+        }));
+    }
+
+    /** The refusal of the first such topic. The ACLs of either cluster may have changed since its push began. */
+    CompletableFuture<Optional<Notice>> exposure() {
+        return peers.flow().each(topics, PushPeers.TOPICS_AT_ONCE, topic -> exposure(topic).thenApply(found -> found.map(cause -> cause.with(Notice.SUBJECTS, topic))))
+                .thenApply(all -> all.stream().flatMap(Optional::stream).findFirst());
+    }
+
+    private CompletableFuture<Optional<Notice>> exposure(String topic) {
+        if (!local.hasAuthorizer() || !peers.mirror().config().syncs().syncsAcls()) { return CompletableFuture.completedFuture(Optional.empty());
         }
         return peers.flow()
                 .retry(PushPeers.RETRY_MS, () -> peers.topics().describe(topic))
@@ -78,9 +89,7 @@ final class TargetAccess {
                         listing(),
                         listed -> listed.map(acls -> missingDenies(topic, acls)).orElseGet(() -> openTarget(target)),
                         failure -> unknownTarget(target, failure)))
-                .thenAccept(leak -> leak.ifPresent(evidence -> {
-                    throw new Halt(StatusCode.PUSH_TARGET_OPEN.of(evidence));
-                }));
+                .thenApply(leak -> leak.map(StatusCode.PUSH_TARGET_OPEN::of));
     }
 
     private Optional<String> missingDenies(String topic, SourceAcls target) {

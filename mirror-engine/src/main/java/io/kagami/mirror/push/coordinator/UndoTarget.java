@@ -122,14 +122,12 @@ public final class UndoTarget {
         PushConfigs sweeping = new PushConfigs(last, PushConfigs.sealBytes(last));
         return new TargetCleaner(peers)
                 .obstacle(trial, sweeping, !topic.exists())
-                .thenCompose(noFillers -> peers.outlooks(
+                .thenCompose(noFillers -> peers.outlook(
                                 local, id -> 0, retention, noFillers.isEmpty() ? last.compactionLagMs() : -1)
-                        .thenCompose(outlooks -> {
-                            refuse(HandoverRetention.excess(outlooks, last.sizeLimit()));
+                        .thenCompose(outlook -> {
+                            refuse(outlook.excess(last).or(() -> outlook.oversize(last)));
                             return trial.run((noFillers.isEmpty() ? sweeping : new PushConfigs(last, 0))
-                                    .after(outlooks.stream()
-                                            .map(PushCalls.Outlook::traces)
-                                            .toList()));
+                                    .after(outlook.traces()));
                         })
                         .thenCompose(fits -> peers.flow()
                                 .each(

@@ -67,7 +67,11 @@ public record FinalConfigs(TargetConfigs original, DestinationConfigs local, boo
         return retention(RETENTION_BYTES);
     }
 
-    /** Kafka rejects a larger batch. */
+    public long segmentBytes() {
+ return number(SEGMENT_BYTES);
+ }
+
+ /** Kafka rejects a larger batch. */
     public int batchBytesMax() {
         return (int) Math.min(number(MESSAGE_BYTES), number(SEGMENT_BYTES));
     }
