@@ -17,6 +17,7 @@ import io.kagami.mirror.push.core.TargetMemory.GroupPartition;
 import io.kagami.mirror.push.core.TargetMemory.Recreation;
 import io.kagami.mirror.push.core.TargetMemory.SavedOffset;
 import io.kagami.mirror.push.core.TargetMemory.SeenOffset;
+import io.kagami.mirror.push.core.Traces;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;
@@ -102,6 +103,24 @@ class PushRulesTest {
                                 .failed(StatusCode.PUSH_FOREIGN_WRITE.of(2).with("producerId", 1))))
                 .isTrue();
         assertThat(cluster.apply(to(Stage.HANDED_OVER, TERM))).isPresent();
+    }
+
+    @Test
+    void tracesAreStoredWithAndWithoutFillers() {
+        int epoch = cluster.partition().electedEpoch();
+        assertThat(stores(epoch, progress().ownedBy(1, epoch))).isTrue();
+        for (Traces traces :
+                List.of(new Traces(true, false, true, false, -5), new Traces(false, true, true, true, 7))) {
+            assertThat(stores(
+                            epoch, progress().with(traces).with(traces.marked() ? Fillers.NONE.begun() : Fillers.NONE)))
+                    .isTrue();
+
+            assertThat(ClusterSnapshot.decode(ClusterSnapshot.encode(cluster.state()))
+                            .topics()
+                            .get("t")
+                            .push())
+                    .isEqualTo(topic().push());
+        }
     }
 
     @Test

@@ -23,7 +23,6 @@ import io.kagami.mirror.push.core.TargetMemory.GroupPartition;
 import io.kagami.mirror.push.core.TargetMemory.Recreation;
 import io.kagami.mirror.push.core.TargetMemory.SeenOffset;
 import io.kagami.mirror.status.TargetLog;
-import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.StatusCode;
 import java.util.HashMap;
@@ -326,14 +325,13 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
 
     private CompletableFuture<Void> store(PushPlan plan, Readers readers) {
         TargetConfigs configs = plan.template().configs();
-        DestinationConfigs own = peers.localConfigs(local.name());
+
         CompletableFuture<Long> producerId = plan.earlier()
                 .map(push -> completedFuture(push.target().producerId()))
                 .orElseGet(peers.topics()::newProducerId);
         CompletableFuture<Long> expiryMs =
                 peers.topics().producerExpiryMs(plan.target().controller());
-        return CompletableFuture.allOf(
-                        producerId, expiryMs, peers.topics().alter(local.name(), configs.forPush(own), true))
+        return CompletableFuture.allOf(producerId, expiryMs, peers.awaitSourceGroups(local))
                 .thenCompose(valid -> {
                     requireUnchanged();
                     Optional<Push> before =
@@ -353,9 +351,9 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
                             plan.target().id(),
                             producerId.join(),
                             expiryMs.join(),
-                            configs.batchBytes(own),
+                            plan.configs().mergedBytesMax(),
                             configs.original(),
-                            plan.sealBytes());
+                            plan.configs().sealBytes());
                     Push push = new Push(
                             peers.mirror().name(),
                             0,

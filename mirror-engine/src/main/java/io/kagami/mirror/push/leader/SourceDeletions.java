@@ -38,10 +38,9 @@ final class SourceDeletions {
                 .isPresent();
     }
 
-    /** A target that was once this cluster's source may have the only copy of its older records. */
+    /** A target that had records of its own, as a former source does, may have the only copy of the older ones. */
     private static boolean isBehind(LeaderLog log, PushProgress progress) {
-        return progress.origin().commonOffset() == 0
-                && log.deletedOffset() > progress.origin().fillOffset();
+        return progress.isAllPushed() && log.deletedOffset() > progress.origin().fillOffset();
     }
 
     /** Raises the offset at which the target must start. The first time, an empty deletion shows whether the principal may do that. */

@@ -18,6 +18,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.core.Fillers;
 import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.PushProgress;
+import io.kagami.mirror.push.core.Traces;
 import io.kagami.mirror.push.leader.RecordComparison.Result;
 import io.kagami.mirror.push.leader.RecordComparison.Rules;
 import io.kagami.mirror.status.TargetLog;
@@ -195,8 +196,9 @@ final class TargetSurvey {
 
     private CompletableFuture<Survey> result(History history, Notice difference) {
         Deletions deletions = Deletions.of(context.mirror(), id);
+        Traces traces = traces(history);
         return context.flow().on(context.scan(id, 0, local -> {
-            PushProgress start = start(history.known(), local);
+            PushProgress start = start(history.known(), local).with(traces);
             Notice tail = difference == null && log.endOffset() > local.lastStableOffset()
                     ? TargetCheck.longer(log, local)
                     : difference;
@@ -245,7 +247,21 @@ final class TargetSurvey {
                 0,
                 PushProgress.NO_OWNER,
                 null,
-                log.isEmpty() ? Fillers.NONE : known.fillers().with(null));
+                log.isEmpty() ? Fillers.NONE : known.fillers().with(null),
+                Traces.NONE);
+    }
+
+    /** What earlier pushes have left. */
+    private Traces traces(History history) {
+        if (log.endOffset() == 0 || !context.storesTraces()) {
+            return Traces.NONE;
+        }
+        return log.isEmpty()
+                ? Traces.NONE.continuing(true)
+                : history.known()
+                        .traces()
+                        .continuing(history.producerId() != Rules.NO_PRODUCER
+                                && history.known().isAllPushed());
     }
 
     CompletableFuture<HistoryStep> compareHistory(long from) {
