@@ -3,11 +3,14 @@ package io.kagami.cli.move;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A refusal, a failure or a warning, in the words of a move.
@@ -93,6 +96,17 @@ record Finding(String code, String topic, String text, Fix fix) {
                 .filter(Wording::isWarning)
                 .forEach(notice -> found.add(Wording.of(null, notice)));
         return found;
+    }
+
+    /** The differences that the handover has found to remain. */
+    static Stream<Finding> remaining(Receipt receipt) {
+        return IntStream.range(0, receipt.differenceCodes().size())
+                .filter(i -> Wording.remains(receipt.differenceCodes().get(i).code()))
+                .mapToObj(i -> new Finding(
+                        receipt.differenceCodes().get(i).code(),
+                        receipt.topic(),
+                        receipt.differences().get(i),
+                        Fix.NONE));
     }
 
     private static Finding of(String topic, short errorCode, String message) {

@@ -3,7 +3,6 @@ package io.kagami.cli.move;
 import io.kagami.cli.move.Finding.Code;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushCost;
-import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -129,9 +128,6 @@ record Forecast(List<SourceTopic> topics, Map<String, Notice> noFillers, long no
             cost.overload(roundTripMs).ifPresent(notice -> warnings.add(Wording.of(topic.name(), notice)));
             if (noFillers.containsKey(topic.name()) && cost(topic, true).fillers() > 0) {
                 warnings.add(Wording.of(topic.name(), noFillers.get(topic.name())));
-            }
-            if (cost.holes() + cost.fillers() > 0) {
-                warnings.add(Wording.of(topic.name(), StatusCode.PUSH_MARKER_CLIENTS.of()));
             }
         }
         return warnings;

@@ -27,6 +27,10 @@ final class LogSample {
     private double estimatedBytes;
     private double holes;
     private double runs;
+    /** Those of the holes and their runs that reach up to the last gap. In a compacted topic they become fillers. */
+    private double filledHoles;
+
+    private double filledRuns;
     /** By the time of each sample, the Produce requests that its offsets take if small batches are merged. */
     private final Map<Long, Double> requests = new TreeMap<>();
 
@@ -68,6 +72,8 @@ final class LogSample {
         long gaps = 0;
         long markers = 0;
         boolean inGap = false;
+        long missingAtGap = 0;
+        long runsAtGap = 0;
         for (BatchView batch : fetched) {
             long span = batch.lastOffset() + 1 - expected;
             // A fetch can begin inside its first batch.
@@ -79,6 +85,10 @@ final class LogSample {
             // Compaction scatters the holes of a batch between its records.
             gaps += visible == 0 ? (inGap ? 0 : 1) : Math.min(visible, span - visible);
             inGap = visible == 0;
+            if (batch.magic() >= 2 && span > recordCount(batch)) {
+                missingAtGap = missing;
+                runsAtGap = gaps;
+            }
             markers += batch.control() ? 1 : 0;
             expected += span;
         }
@@ -94,6 +104,10 @@ final class LogSample {
         long covered = Math.max(expected - next, (end - next) / samplesLeft);
         double weight = (double) covered / (expected - next);
         estimatedBytes += weight * bytes;
+        if (missingAtGap > 0) {
+            filledHoles = holes + weight * missingAtGap;
+            filledRuns = runs + weight * runsAtGap;
+        }
         holes += weight * missing;
         runs += weight * gaps;
         batches += weight * (fetched.size() - markers);
@@ -140,8 +154,15 @@ final class LogSample {
     }
 
     PushCost cost(boolean fillers) {
-        PushCost cost = new PushCost(offsets(), bytes(), start, Math.round(holes), Math.round(runs), 0)
-                .withTransactionRate(Math.round(transactionsPerSecond));
-        return fillers ? cost.withFillers() : cost;
+        double filled = fillers ? filledHoles : 0;
+        return new PushCost(
+                offsets(),
+                bytes(),
+                start,
+                Math.round(holes - filled),
+                Math.round(runs - (fillers ? filledRuns : 0)),
+                0,
+                Math.round(filled),
+                Math.round(transactionsPerSecond));
     }
 }

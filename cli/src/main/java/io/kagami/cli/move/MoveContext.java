@@ -3,6 +3,7 @@ package io.kagami.cli.move;
 import io.kagami.cli.move.MoveState.Stage;
 import io.kagami.cli.move.MoveState.Written;
 import io.kagami.protocol.ledger.Receipt;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -121,6 +123,9 @@ final class MoveContext {
                                 new MoveState.Topic(Stage.COPYING, bytesPerOffset, urgent.contains(topic.name())));
             }
         }
+        plan.warnings().stream()
+                .filter(warning -> warning.is(StatusCode.PUSH_CONFIG_DIFF) && admitted.contains(warning.topic()))
+                .forEach(diff -> state.topics().computeIfPresent(diff.topic(), (name, topic) -> topic.withLoss(diff)));
         state.pendingAcls().addAll(plan.acls());
         define(selection, copiesAcls);
     }
@@ -175,7 +180,9 @@ final class MoveContext {
 
     Outcome outcome(Outcome.State result, List<String> topics, Plan plan, Outcome.Users users, List<Finding> errors) {
         List<String> moved = result == Outcome.State.FINISHED ? topics : finished;
-        Map<String, Receipt> receipts = moved.isEmpty() ? Map.of() : relay().receipts();
+        Map<String, Receipt> all = moved.isEmpty() ? Map.of() : relay().receipts();
+        List<Receipt> receipts =
+                moved.stream().map(all::get).filter(Objects::nonNull).toList();
         return new Outcome(
                 result,
                 source.cluster(),
@@ -185,10 +192,14 @@ final class MoveContext {
                         .filter(Predicate.not(Set.copyOf(topics)::contains))
                         .toList(),
                 plan,
-                moved.stream().map(receipts::get).filter(Objects::nonNull).toList(),
+                receipts,
                 users,
                 errors,
-                Stream.concat(warnings.stream(), state.losses(moved).stream())
+                Stream.of(
+                                warnings.stream(),
+                                state.losses(moved).stream(),
+                                receipts.stream().flatMap(Finding::remaining))
+                        .flatMap(Function.identity())
                         .distinct()
                         .toList());
     }

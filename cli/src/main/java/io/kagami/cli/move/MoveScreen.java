@@ -360,11 +360,19 @@ final class MoveScreen {
         print(answer.lines(0));
         print(List.of(""));
         print(withRest(table, receipts.size()));
-        if (!losses.isEmpty() || !offsets.isEmpty()) {
+        List<String> warnings = lines(
+                "Warning: ",
+                Stream.of(
+                                losses,
+                                offsets,
+                                outcome.warnings().stream()
+                                        .filter(warning -> Wording.remains(warning.code()))
+                                        .toList())
+                        .flatMap(List::stream)
+                        .toList());
+        if (!warnings.isEmpty()) {
             print(List.of(""));
-            print(lines(
-                    "Warning: ",
-                    Stream.concat(losses.stream(), offsets.stream()).toList()));
+            print(warnings);
         }
         if (!outcome.unfinished().isEmpty()) {
             print(List.of("", "To keep copying the others: " + command()));

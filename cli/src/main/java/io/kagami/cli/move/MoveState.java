@@ -39,7 +39,7 @@ final class MoveState {
     /**
      * @param urgent whether the source's retention threatens its records
      * @param lateOffsets those that the source has received after the finish, as a command has last reported them
-     * @param losses by code, why the target lacks records or group offsets. Every receipt repeats them.
+     * @param losses by code, why the target lacks records, group offsets or configs. Every receipt repeats them.
      */
     record Topic(
             Stage stage,

@@ -36,6 +36,14 @@ final class Wording {
             StatusCode.HANDOVER_CONFIGS,
             StatusCode.HANDOVER_OLDER_RECORDS);
 
+    /** How the target's topic differs from the source's although the move succeeds. The plan and the receipt name these. */
+    private static final Set<StatusCode> REMAINING =
+            EnumSet.of(StatusCode.PUSH_HAS_MARKERS, StatusCode.PUSH_TIMESTAMP_TYPE, StatusCode.PUSH_CONFIG_DIFF);
+
+    /** Their remedies name no command of the node. */
+    private static final Set<StatusCode> WITH_REMEDY =
+            EnumSet.of(StatusCode.PUSH_CONFIGS_REFUSED, StatusCode.PUSH_UNTIERED, StatusCode.PUSH_NEEDS_CLEANER);
+
     /** The target has, or may have, records that the move has not written. */
     private static final Set<StatusCode> OF_TARGET = EnumSet.of(
             StatusCode.PUSH_FOREIGN_WRITE,
@@ -77,7 +85,13 @@ final class Wording {
     private Wording() {}
 
     static boolean isPlan(Notice notice) {
-        return COVERED.stream().anyMatch(notice::is) || notice.is(StatusCode.PUSH_ACTIVE_CONSUMERS);
+        return COVERED.stream().anyMatch(notice::is)
+                || remains(notice.code())
+                || notice.is(StatusCode.PUSH_ACTIVE_CONSUMERS);
+    }
+
+    static boolean remains(String code) {
+        return REMAINING.stream().anyMatch(each -> each.name().equals(code));
     }
 
     static boolean isOfTarget(Notice failure) {
@@ -112,7 +126,7 @@ final class Wording {
             }
         }
         String text = Pattern.compile("slot_\\d+_")
-                .matcher(plain(masked.cause()))
+                .matcher(plain(WITH_REMEDY.stream().anyMatch(notice::is) ? masked.text() : masked.cause()))
                 .replaceAll(slot -> Matcher.quoteReplacement(names.getOrDefault(slot.group(), slot.group())));
         return text.isBlank() ? notice.code() : text;
     }
@@ -168,8 +182,6 @@ final class Wording {
             case PUSH_ACTIVE_CONSUMERS, HANDOVER_TARGET_GROUPS ->
                 "the groups " + value.apply("groups")
                         + " have members on the target. Stop them until the move has finished";
-            case PUSH_MARKER_CLIENTS ->
-                "the target gets abort markers where offsets have no record. kafka-python 2.0.2 delivers them as records, and @platformatic/kafka 1.35.0 can crash on them";
             case PUSH_FILLERS_LEFT ->
                 "partition " + value.apply("partitions")
                         + " can have fillers on the target, which consumers see as records without a key and with the header kagami.filler";
