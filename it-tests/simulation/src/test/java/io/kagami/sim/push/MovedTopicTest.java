@@ -1,5 +1,6 @@
 package io.kagami.sim.push;
 
+import java.util.ArrayList;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 import static io.kagami.sim.mirror.TargetWorld.codes;
@@ -101,6 +102,8 @@ class MovedTopicTest {
     void aSweepTakesEveryGapAndLeavesTheUpdatesBehindThem(int updateBytes) {
         simulate(Map.of("cleanup.policy", "compact", "segment.bytes", "1048576"), world -> {
             compactOneRecord(world);
+            List<Long> closedSegment = new ArrayList<>();
+            world.nextTarget.cleaners.beforePass = (log, activeOffset) -> closedSegment.add(activeOffset);
             IntStream.range(0, 25).forEach(update -> put(world, "a", updateBytes));
             assertThat(codes(ok(plan(world)))).doesNotContain(StatusCode.PUSH_HAS_MARKERS);
 
@@ -109,6 +112,7 @@ class MovedTopicTest {
             assertThat(batches(world)).noneMatch(RecordBatch::isControlBatch);
             assertThat(world.nextTarget.cleaners.segmentBytesMax(world.next.log(TOPIC, 0)))
                     .isEqualTo(1 << 20);
+            assertThat(closedSegment).as("the last closed segment keeps a record").containsExactly(3L);
             assertThat(world.next.configs.get(TOPIC)).isEqualTo(world.source.configs.get(TOPIC));
             assertThat(receiptCodes(world)).isEmpty();
         });
@@ -130,7 +134,7 @@ class MovedTopicTest {
             world.mirror.run(30_000);
 
             assertThat(world.mirror.topic(TOPIC).push().stage()).isEqualTo(Push.Stage.SWEEPING);
-            assertThat(world.next.log(TOPIC, 0).end).isLessThanOrEqualTo(4);
+            assertThat(world.next.log(TOPIC, 0).end).isLessThanOrEqualTo(5);
         });
     }
 

@@ -61,7 +61,7 @@ final class TargetFillers {
             world.target.cleaners.beforePass = (log, activeOffset) -> {
                 long filler = lastIn(log);
                 world.mirror.auditor.require(
-                        filler < 0 || activeOffset <= filler + 1,
+                        filler < 0 || activeOffset <= filler + 2,
                         Invariant.SAME_TREATMENT,
                         () -> "A sweep compacts up to offset " + activeOffset + ", but the last filler is at "
                                 + filler);

@@ -78,7 +78,7 @@ public enum Invariant {
     COMPLETE_HANDOVER,
     /** The configs and group offsets that others have set on the target outlast a push, unless a command has named them. */
     UNHARMED_TARGET,
-    /** A follower can copy a pushed topic, and a sweep takes no record from consumers that its last filler does not follow. */
+    /** A follower can copy a pushed topic, and a sweep compacts nothing beyond the record behind its last filler. */
     SAME_TREATMENT,
     /** Until the pushed records are copied back, a failover restores them, and their loss on the target fails the partition. */
     RETAINED_HANDOVER,

@@ -39,6 +39,11 @@ final class ChunkEncoder {
     /** A partition with many holes is slow, and must not keep the window from the others. */
     private static final int REQUESTS_MAX = 32;
 
+    /** The length, attributes and deltas of the second record of a batch, which has the timestamp of the first. */
+    private static final int PAIRED_OVERHEAD_MAX = 7;
+
+    private static final int PADDED_BYTES_MIN = 200;
+
     private static final int PROBE_BYTES = 4 << 10;
     private static final long NO_TIMESTAMP = -1;
 
@@ -181,9 +186,8 @@ final class ChunkEncoder {
             end = choice.endOffset();
             fills = choice.means() == Filling.Means.FILLERS;
             if (choice.means() == Filling.Means.PADDING) {
-                merged.append(fillerTimestamp, FillerRecords.padded(filling.sealBytes()));
-                writes.add(new Write(Write.Kind.PADDING, offset++, 1, copy(merged.build(Codec.NONE)), 1));
-            } else if (choice.means() != Filling.Means.BEGIN) {
+                pad(batches, filling.sealBytes());
+} else if (choice.means() != Filling.Means.BEGIN) {
                 addAll(batches);
             }
         } catch (MalformedRecords e) {
@@ -192,6 +196,22 @@ final class ChunkEncoder {
         long markers =
                 writes.stream().filter(Write::isMarkers).mapToLong(Write::count).sum();
         return new Chunk(List.copyOf(writes), slab, offset < end, TraceEstimate.of(batches, from, offset, markers));
+    }
+
+    private void pad(Batches batches, int sealBytes) {
+        try (Decompression decompression = new Decompression()) {
+            LogCursor next = new LogCursor(decompression, from -> batches, offset + 1, Math.min(end, batches.nextOffset()));
+            if (next.isRecord() && next.record().contentBytes() + PADDED_BYTES_MIN < sealBytes) {
+                RecordCursor record = next.record();
+                merged.append(record.timestamp(), FillerRecords.padded(sealBytes - record.contentBytes() - PAIRED_OVERHEAD_MAX));
+                merged.append(record);
+            } else {
+                merged.append(fillerTimestamp, FillerRecords.padded(sealBytes));
+            }
+        }
+        int count = merged.count();
+        writes.add(new Write(Write.Kind.PADDING, offset, count, copy(merged.build(Codec.NONE)), 1));
+        offset += count;
     }
 
     private void addAll(Batches batches) {

@@ -34,15 +34,24 @@ final class CleanedRange {
         HOLES
     }
 
-    /** @param lastOffset of the last gap, or -1 */
-    private record Found(long nextOffset, long lastOffset, long bytesBehind) {}
+    /** The first record behind the last gap. */
+    private enum Next {
+        UNSEEN,
+        CLEANABLE,
+        TOO_YOUNG
+    }
+
+    /** @param lastOffset of the last gap and the markers that directly follow it, or -1 */
+    private record Found(long nextOffset, long lastOffset, Next next, long bytesBehind) {
+        static final Found NOTHING = new Found(0, -1, Next.UNSEEN, 0);
+    }
 
     private final PushContext context;
     private final MirrorPartition id;
     private final Supplier<CompletableFuture<Boolean>> isPadded;
     private final long lagMs;
     private Search search = Search.GAPS;
-    private Found found = new Found(0, -1, 0);
+    private Found found = Found.NOTHING;
 
     /** The end of the offsets that were known to come at one moment. */
     private long goal = Long.MAX_VALUE;
@@ -77,7 +86,7 @@ final class CleanedRange {
     /** Until the last gap is certain, its last offset is kept back for the padding. */
     Filling filling(int sealBytes) {
         if (found.lastOffset() >= 0) {
-            return new Filling(found.lastOffset() + (complete ? 1 : 0), sealBytes, true, found.lastOffset());
+            return new Filling(found.lastOffset() + (complete ? 1 : 0), sealBytes, true, found.lastOffset(), found.next() == Next.CLEANABLE);
         }
         return Filling.markersBelow(search == Search.HOLES ? found.nextOffset() : 0);
     }
@@ -108,7 +117,7 @@ final class CleanedRange {
         } else if (complete && found.lastOffset() < 0 && search == Search.GAPS) {
             return run(isPadded.get().thenAccept(padded -> {
                 search = padded ? Search.FOUND_ON_TARGET : Search.HOLES;
-                found = new Found(0, -1, 0);
+                found = Found.NOTHING;
             }));
         }
         return unread && (!complete || (found.lastOffset() < 0 && search == Search.HOLES))
@@ -140,7 +149,7 @@ final class CleanedRange {
     private Found read(LeaderLog log, long from) {
         long end = log.pushableOffset() - 1;
         long cleanable = cleanableOffset(log, lagMs, context.flow().loop().nowMs());
-        Found sum = new Found(from, found.lastOffset(), found.bytesBehind());
+        Found sum = new Found(from, found.lastOffset(), found.next(), found.bytesBehind());
         for (int reads = 0; reads < READS_PER_STEP && sum.nextOffset() < end; reads++) {
             Batches batches = Batches.read(log, sum.nextOffset(), ChunkEncoder.READ_BYTES_MAX, ByteBuffer::allocate);
             long next = Math.min(end, batches.nextOffset());
@@ -152,9 +161,14 @@ final class CleanedRange {
                     .filter(batch -> batch.baseOffset() > last && batch.lastOffset() <= next)
                     .mapToLong(BatchView::sizeInBytes)
                     .sum();
-            sum = last < 0
-                    ? new Found(next, sum.lastOffset(), sum.bytesBehind() + bytes)
-                    : new Found(next, last, bytes);
+            long first = Math.max(sum.nextOffset(), last + 1);
+            sum = last < 0 ? new Found(next, sum.lastOffset(), sum.next(), sum.bytesBehind() + bytes) : new Found(next, last, Next.UNSEEN, bytes);
+            long record = sum.lastOffset() >= 0 && sum.next() == Next.UNSEEN ? Holes.firstRecord(batches, first, next) : -1;
+            if (record >= 0) {
+                sum = record < cleanable
+                        ? new Found(next, record - 1, Next.CLEANABLE, sum.bytesBehind())
+                        : new Found(next, sum.lastOffset(), Next.TOO_YOUNG, sum.bytesBehind());
+            }
         }
         return sum;
     }

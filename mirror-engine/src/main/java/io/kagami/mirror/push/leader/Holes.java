@@ -111,4 +111,16 @@ record Holes(long count, long runs, long gaps, long gapRuns) {
         }
         return new Holes(count + to - expected, runs + (expected < to ? 1 : 0), 0, 0);
     }
+
+
+    /** The first offset of the range that has a visible record, or -1. */
+    static long firstRecord(Batches batches, long from, long to) {
+        try (Decompression decompression = new Decompression()) {
+            LogCursor cursor = new LogCursor(decompression, offset -> batches, from, to);
+            while (cursor.offset() < to && !cursor.isRecord()) {
+                cursor.next();
+            }
+            return cursor.offset() < to ? cursor.offset() : -1;
+        }
+    }
 }

@@ -138,9 +138,9 @@ final class PartitionSweep {
         if (sealBytes == 0) {
             return now -> markers;
         } else if (stored().pending()) {
-            Filling fillers = range.filling(sealBytes);
-            return now -> new Filling(markers.limit(), fillers.sealBytes(), fillers.begun(), fillers.gapOffset());
-        }
+            Filling fillers = range.filling(sealBytes).below(markers.limit());
+ return now -> fillers;
+}
         FinalConfigs last = context.configs(id.topic(), push).last();
         long lagMs = last.compactionLagMs();
         long nowMs = context.flow().loop().nowMs();
@@ -150,7 +150,7 @@ final class PartitionSweep {
                         markers.limit(),
                         sealBytes,
                         false,
-                        Math.min(markers.limit() - 1, CleanedRange.cleanableOffset(now, lagMs, nowMs)));
+                        Math.min(markers.limit() - 1, CleanedRange.cleanableOffset(now, lagMs, nowMs)), false);
     }
 
     /** Starts the next step of the search for the last gap, if one is due. */

@@ -91,7 +91,7 @@ class ChunkEncoderTest {
             }
             Batches log = Batches.of(bytes.flip(), next -> aborted, end);
             long lastHole = Holes.last(log, 0, end);
-            Filling filling = new Filling(lastHole + 1, sealBytes, true, lastHole);
+            Filling filling = new Filling(lastHole + 1, sealBytes, true, lastHole, seed % 2 == 0);
             Map<Long, SimpleRecord> target = new TreeMap<>();
             long offset = 0;
             long afterFiller = sealBytes;
@@ -119,10 +119,10 @@ class ChunkEncoderTest {
                                     && record.headers()[0].key().equals("kagami.filler")
                                     && record.key() == null);
                 }
-                assertThat(offset).as("seed %d", seed).isGreaterThan(from).isLessThanOrEqualTo(lastHole + 1);
+                assertThat(offset).as("seed %d", seed).isGreaterThan(from).isLessThanOrEqualTo(lastHole + (filling.paired() ? 2 : 1));
             }
 
-            assertThat(target).as("seed %d", seed).isEqualTo(visible.headMap(lastHole));
+            assertThat(target).as("seed %d", seed).isEqualTo(visible.headMap(offset));
             assertThat(afterFiller + DefaultRecordBatch.RECORD_BATCH_OVERHEAD)
                     .as("seed %d", seed)
                     .isGreaterThan(sealBytes);
