@@ -1,6 +1,5 @@
 package io.kagami.sim.push;
 
-import java.util.ArrayList;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 import static io.kagami.sim.mirror.TargetWorld.codes;
@@ -16,6 +15,7 @@ import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.SourceLog;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -112,7 +112,9 @@ class MovedTopicTest {
             assertThat(batches(world)).noneMatch(RecordBatch::isControlBatch);
             assertThat(world.nextTarget.cleaners.segmentBytesMax(world.next.log(TOPIC, 0)))
                     .isEqualTo(1 << 20);
-            assertThat(closedSegment).as("the last closed segment keeps a record").containsExactly(3L);
+            assertThat(closedSegment)
+                    .as("the last closed segment keeps a record")
+                    .containsExactly(3L);
             assertThat(world.next.configs.get(TOPIC)).isEqualTo(world.source.configs.get(TOPIC));
             assertThat(receiptCodes(world)).isEmpty();
         });
@@ -161,6 +163,26 @@ class MovedTopicTest {
                 move(world);
                 assertThat(batches(world)).noneMatch(RecordBatch::isControlBatch);
             }
+        });
+    }
+
+    /** The marker has the time of the push, so the target's cleaner would wait for the whole lag. */
+    @Test
+    void aGapBehindAMarkerGetsNoFillerUnderACompactionLag() {
+        simulate(Map.of("cleanup.policy", "compact", "min.compaction.lag.ms", "1000"), world -> {
+            world.log(0).appendTransactional(900);
+            world.log(0).endTransaction(900, true);
+            ok(plan(world));
+            ok(world.to.push(TOPIC));
+            world.awaitRelayed();
+
+            compactOneRecord(world);
+            world.awaitRelayed();
+
+            assertThat(batches(world))
+                    .filteredOn(RecordBatch::isControlBatch)
+                    .extracting(RecordBatch::baseOffset)
+                    .containsExactly(1L, 3L);
         });
     }
 

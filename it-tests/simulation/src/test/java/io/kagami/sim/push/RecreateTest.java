@@ -233,7 +233,6 @@ class RecreateTest {
         });
     }
 
-
     @Test
     void aRecordThatNoFollowerCouldCopyIsRefusedBeforeTheDeletion() {
         simulate(world -> {
@@ -249,6 +248,23 @@ class RecreateTest {
             world.setConfig("segment.bytes", "2000000");
             ok(world.operator.push(TOPIC, Permit.RECREATE));
             assertThat(world.awaitPushed()).isEmpty();
+        });
+    }
+
+    @Test
+    void pushedRecordsThatOnlyTheTargetStillHasAreSalvaged() {
+        simulate(world -> {
+            world.pushDrainedTopic();
+            world.writer.produce(0);
+            world.awaitPushed();
+            ok(world.operator.push(TOPIC, Permit.OFF));
+            world.deleteRecords(0, world.audit(0).end());
+            world.source.produce(world.log(0));
+            Map<Long, SimpleRecord> onTarget = RelayWorld.visible(world.log(0));
+
+            ok(world.operator.push(TOPIC, Permit.RECREATE));
+
+            assertThat(world.salvaged(0)).isEqualTo(onTarget);
         });
     }
 }

@@ -187,7 +187,7 @@ final class ChunkEncoder {
             fills = choice.means() == Filling.Means.FILLERS;
             if (choice.means() == Filling.Means.PADDING) {
                 pad(batches, filling.sealBytes());
-} else if (choice.means() != Filling.Means.BEGIN) {
+            } else if (choice.means() != Filling.Means.BEGIN) {
                 addAll(batches);
             }
         } catch (MalformedRecords e) {
@@ -200,10 +200,13 @@ final class ChunkEncoder {
 
     private void pad(Batches batches, int sealBytes) {
         try (Decompression decompression = new Decompression()) {
-            LogCursor next = new LogCursor(decompression, from -> batches, offset + 1, Math.min(end, batches.nextOffset()));
+            LogCursor next =
+                    new LogCursor(decompression, from -> batches, offset + 1, Math.min(end, batches.nextOffset()));
             if (next.isRecord() && next.record().contentBytes() + PADDED_BYTES_MIN < sealBytes) {
                 RecordCursor record = next.record();
-                merged.append(record.timestamp(), FillerRecords.padded(sealBytes - record.contentBytes() - PAIRED_OVERHEAD_MAX));
+                merged.append(
+                        record.timestamp(),
+                        FillerRecords.padded(sealBytes - record.contentBytes() - PAIRED_OVERHEAD_MAX));
                 merged.append(record);
             } else {
                 merged.append(fillerTimestamp, FillerRecords.padded(sealBytes));

@@ -86,7 +86,12 @@ final class CleanedRange {
     /** Until the last gap is certain, its last offset is kept back for the padding. */
     Filling filling(int sealBytes) {
         if (found.lastOffset() >= 0) {
-            return new Filling(found.lastOffset() + (complete ? 1 : 0), sealBytes, true, found.lastOffset(), found.next() == Next.CLEANABLE);
+            return new Filling(
+                    found.lastOffset() + (complete ? 1 : 0),
+                    sealBytes,
+                    true,
+                    found.lastOffset(),
+                    found.next() == Next.CLEANABLE);
         }
         return Filling.markersBelow(search == Search.HOLES ? found.nextOffset() : 0);
     }
@@ -162,8 +167,11 @@ final class CleanedRange {
                     .mapToLong(BatchView::sizeInBytes)
                     .sum();
             long first = Math.max(sum.nextOffset(), last + 1);
-            sum = last < 0 ? new Found(next, sum.lastOffset(), sum.next(), sum.bytesBehind() + bytes) : new Found(next, last, Next.UNSEEN, bytes);
-            long record = sum.lastOffset() >= 0 && sum.next() == Next.UNSEEN ? Holes.firstRecord(batches, first, next) : -1;
+            sum = last < 0
+                    ? new Found(next, sum.lastOffset(), sum.next(), sum.bytesBehind() + bytes)
+                    : new Found(next, last, Next.UNSEEN, bytes);
+            long record =
+                    sum.lastOffset() >= 0 && sum.next() == Next.UNSEEN ? Holes.firstRecord(batches, first, next) : -1;
             if (record >= 0) {
                 sum = record < cleanable
                         ? new Found(next, record - 1, Next.CLEANABLE, sum.bytesBehind())

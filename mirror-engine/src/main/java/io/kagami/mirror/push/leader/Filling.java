@@ -25,7 +25,8 @@ record Filling(long limit, int sealBytes, boolean begun, long gapOffset, boolean
     record Choice(Means means, long endOffset) {}
 
     static Filling markersBelow(long limit) {
-        return new Filling(limit, 0, false, 0, false); }
+        return new Filling(limit, 0, false, 0, false);
+    }
 
     Filling below(long offset) {
         return new Filling(offset, sealBytes, begun, gapOffset, paired);

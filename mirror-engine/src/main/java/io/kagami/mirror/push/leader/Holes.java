@@ -112,7 +112,6 @@ record Holes(long count, long runs, long gaps, long gapRuns) {
         return new Holes(count + to - expected, runs + (expected < to ? 1 : 0), 0, 0);
     }
 
-
     /** The first offset of the range that has a visible record, or -1. */
     static long firstRecord(Batches batches, long from, long to) {
         try (Decompression decompression = new Decompression()) {

@@ -139,8 +139,8 @@ final class PartitionSweep {
             return now -> markers;
         } else if (stored().pending()) {
             Filling fillers = range.filling(sealBytes).below(markers.limit());
- return now -> fillers;
-}
+            return now -> fillers;
+        }
         FinalConfigs last = context.configs(id.topic(), push).last();
         long lagMs = last.compactionLagMs();
         long nowMs = context.flow().loop().nowMs();
@@ -150,7 +150,8 @@ final class PartitionSweep {
                         markers.limit(),
                         sealBytes,
                         false,
-                        Math.min(markers.limit() - 1, CleanedRange.cleanableOffset(now, lagMs, nowMs)), false);
+                        Math.min(markers.limit() - 1, CleanedRange.cleanableOffset(now, lagMs, nowMs)),
+                        false);
     }
 
     /** Starts the next step of the search for the last gap, if one is due. */

@@ -119,7 +119,10 @@ class ChunkEncoderTest {
                                     && record.headers()[0].key().equals("kagami.filler")
                                     && record.key() == null);
                 }
-                assertThat(offset).as("seed %d", seed).isGreaterThan(from).isLessThanOrEqualTo(lastHole + (filling.paired() ? 2 : 1));
+                assertThat(offset)
+                        .as("seed %d", seed)
+                        .isGreaterThan(from)
+                        .isLessThanOrEqualTo(lastHole + (filling.paired() ? 2 : 1));
             }
 
             assertThat(target).as("seed %d", seed).isEqualTo(visible.headMap(offset));
