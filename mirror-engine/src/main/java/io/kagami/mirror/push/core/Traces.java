@@ -1,6 +1,6 @@
 package io.kagami.mirror.push.core;
 
-import io.kagami.mirror.Texts;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
@@ -24,7 +24,9 @@ public record Traces(boolean continued, boolean marked, boolean transactions, bo
     /** Kafka keeps up to a segment more than its limit, so it is no more exact itself. */
     private static final int TOLERATED_DIVISOR = 100;
 
-    public Traces plus(Traces other) {
+    private static final int PARTITIONS_NAMED = 20;
+
+ public Traces plus(Traces other) {
         return new Traces(
                 continued || other.continued,
                 marked || other.marked,
@@ -59,6 +61,6 @@ public record Traces(boolean continued, boolean marked, boolean transactions, bo
                 .filter(number -> test.test(partitions.get(number)))
                 .boxed()
                 .toList();
-        return numbers.isEmpty() ? Stream.empty() : Stream.of(code.of(Texts.named(numbers, String::valueOf)));
+        return numbers.isEmpty() ? Stream.empty() : Stream.of(code.of(Printable.list(numbers, String::valueOf, PARTITIONS_NAMED)));
     }
 }
