@@ -141,7 +141,8 @@ class SyncTest {
             create(world);
             world.source.defaults.putAll(Map.of("retention.ms", "-1", "segment.bytes", "5000000"));
             start(world);
-            assertThat(world.topic("t0").configs()).isEqualTo(Map.of("retention.ms", "-1", RetentionRules.SOURCE_CONFIGS, "segment.bytes=5000000"));
+            assertThat(world.topic("t0").configs())
+                    .isEqualTo(Map.of("retention.ms", "-1", RetentionRules.SOURCE_CONFIGS, "segment.bytes=5000000"));
             world.source.defaults.remove("segment.bytes");
             world.source.defaults.put("retention.ms", "604800000"); // The destination has the same default.
             world.run(ROUND_MS);

@@ -26,7 +26,7 @@ public record Traces(boolean continued, boolean marked, boolean transactions, bo
 
     private static final int PARTITIONS_NAMED = 20;
 
- public Traces plus(Traces other) {
+    public Traces plus(Traces other) {
         return new Traces(
                 continued || other.continued,
                 marked || other.marked,
@@ -61,6 +61,8 @@ public record Traces(boolean continued, boolean marked, boolean transactions, bo
                 .filter(number -> test.test(partitions.get(number)))
                 .boxed()
                 .toList();
-        return numbers.isEmpty() ? Stream.empty() : Stream.of(code.of(Printable.list(numbers, String::valueOf, PARTITIONS_NAMED)));
+        return numbers.isEmpty()
+                ? Stream.empty()
+                : Stream.of(code.of(Printable.list(numbers, String::valueOf, PARTITIONS_NAMED)));
     }
 }
