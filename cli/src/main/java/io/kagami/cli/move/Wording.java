@@ -30,7 +30,6 @@ final class Wording {
             StatusCode.PUSH_TRANSACTION_RATE,
             StatusCode.PUSH_CONFIGS,
             StatusCode.PUSH_MARKER_CLIENTS,
-            StatusCode.PUSH_EXCLUDED_CONFIGS,
             StatusCode.ALREADY_PUSHED,
             StatusCode.HANDED_OVER,
             StatusCode.HANDOVER_CONFIGS,
@@ -154,7 +153,6 @@ final class Wording {
                     PUSH_TOMBSTONES_GONE,
                     PUSH_HISTORY_MISSING,
                     PUSH_FILLERS_UNSWEPT,
-                    PUSH_SWEEP_STALLED,
                     COMPACTION_GAP,
                     PUSH_COMPACTION_GAP -> Fix.START_OVER;
             case TOPIC_DELETED -> Fix.ABANDON;
@@ -187,7 +185,7 @@ final class Wording {
                         + " can have fillers on the target, which consumers see as records without a key and with the header kagami.filler";
             case PUSH_SWEEP_STALLED ->
                 "the target has not removed the fillers for compacted offsets: " + plain(value.apply("reason"))
-                        + ". Get its brokers and their log cleaners running. A topic that starts over while the cleaner is off needs no fillers";
+                        + ". Get its brokers and their log cleaners running";
             case PUSH_UNVERIFIABLE ->
                 "the target's record at offset " + value.apply("offset")
                         + " cannot be compared, because the source has compacted it since an interruption";

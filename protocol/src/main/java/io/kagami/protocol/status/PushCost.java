@@ -43,8 +43,6 @@ public record PushCost(
     private static final double ROUND_TRIPS_PER_RUN = 3;
 
     private static final double MARKERS_IN_FLIGHT = 1_000;
-    /** Cheaper markers are not worth a run of the target's cleaner. */
-    private static final double FILLED_SECONDS_MIN = 2;
 
     /** Of a partition whose holes become markers. */
     public PushCost(long offsets, long bytes, long leading, long holes, long holeRuns, long extrapolatedHoles) {
@@ -71,19 +69,12 @@ public record PushCost(
         return new PushCost(offsets, bytes, leading, holes, holeRuns, extrapolatedHoles, fillers, perSecond);
     }
 
-    /** The cost of one partition of a compacted topic, if the target's cleaner can remove fillers. A few holes still become markers. */
+    /** The cost of one partition of a compacted topic that has gaps, if the target's cleaner can remove fillers. */
     public PushCost withFillers() {
-        return prefersFillers(holes, holeRuns)
-                ? new PushCost(offsets, bytes, leading, 0, 0, 0, fillers + holes, transactionRate)
-                : this;
+        return new PushCost(offsets, bytes, leading, 0, 0, 0, fillers + holes, transactionRate);
     }
 
-    /** Whether a partition with so many holes is worth a run of the target's cleaner. */
-    public static boolean prefersFillers(long holes, long runs) {
-        return markerSeconds(holes, runs) >= FILLED_SECONDS_MIN;
-    }
-
-    public static double markerSeconds(long holes, long runs) {
+    private static double markerSeconds(long holes, long runs) {
         return holes / MARKERS_PER_SECOND + runs / MARKER_REQUESTS_PER_SECOND;
     }
 
@@ -104,14 +95,6 @@ public record PushCost(
     /** All that is written to one replica of the target, including what is deleted or cleaned again. */
     public long writtenBytes() {
         return bytes + Math.round(leading * LEADING_BYTES + holes * MARKER_BYTES + fillers * FILLER_BYTES);
-    }
-
-    /** Markers count towards {@code retention.bytes}, whereas compacted records do not. */
-    public Optional<Notice> excess(int partition, long retentionBytes) {
-        long size = bytes + Math.round(holes * MARKER_BYTES);
-        return holes > 1 && size > retentionBytes
-                ? Optional.of(StatusCode.PUSH_EXCEEDS_RETENTION.of(partition, size, retentionBytes))
-                : Optional.empty();
     }
 
     /**
@@ -140,7 +123,7 @@ public record PushCost(
         if (holes > partitions) {
             notices.add(StatusCode.PUSH_HOLES.of(holes, holeRuns, holeSeconds(), holeMegabytes()));
         }
-        if (holes + fillers > 0) {
+        if (holes > 0) {
             notices.add(StatusCode.PUSH_MARKER_CLIENTS.of());
         }
         return notices;

@@ -1268,9 +1268,6 @@ public enum StatusCode {
     PUSH_MARKER_CLIENTS(
             DIFFERS,
             "kafka-python 2.0.2 delivers pushed markers as records, and @platformatic/kafka 1.35.0 can crash on them; if either reads the topic, export it instead"),
-    PUSH_EXCLUDED_CONFIGS(
-            DIFFERS,
-            "the new topic does not get {configs}, because of topic.properties.exclude; set that on the target if it is needed"),
     PUSH_ACTIVE_CONSUMERS(
             DIFFERS,
             "the groups {groups} have members on the target, which read what is pushed and can auto-create a deleted topic; stop them unless they are meant to stay there"),
@@ -1324,6 +1321,9 @@ public enum StatusCode {
             DIFFERS,
             "clients that this cluster denies could read the topic on the target, because {evidence}",
             Remedy.PROTECT_TARGET),
+    PUSH_SLOW_WRITERS(
+            DIFFERS,
+            "a producer of the target's topic may be between two of its writes; stop it, and repeat the command when the topic has been silent for {seconds} s"),
     PUSH_ACTIVE_WRITERS(
             DIFFERS,
             "producers are still writing to the target's partition {partitions}< (producer IDs {producers})>",

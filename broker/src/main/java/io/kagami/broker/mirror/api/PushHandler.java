@@ -6,6 +6,7 @@ import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.network.Access;
+import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.OperationRequest;
@@ -194,10 +195,22 @@ public final class PushHandler {
                 .filter(topic -> access.allows(AclOperation.DESCRIBE, AclResource.TOPIC, topic.name()))
                 .toList();
         boolean relays = selectsRelays(image, request, all);
+        TopicSelector selector = TopicSelection.selector(request.topics(), request.exclude());
+        boolean failsBack =
+                all.stream().anyMatch(topic -> mirror.equals(topic.mirror()) && selector.matches(topic.name()));
         return all.stream()
                 .filter(topic -> relays || !topic.mirrored())
+                .filter(topic ->
+                        !failsBack || topic.role().isPushedBy(mirror) || !isOfOtherSource(topic, mirror, image))
                 .map(TopicImage::name)
                 .toList();
+    }
+
+    private static boolean isOfOtherSource(TopicImage topic, String mirror, ClusterImage image) {
+        MirrorSpec origin = topic.mirror() == null ? null : image.mirrors().get(topic.mirror());
+        return origin != null
+                && !Objects.equals(
+                        origin.sourceClusterId(), image.mirrors().get(mirror).sourceClusterId());
     }
 
     /** The pattern of a failback must not send the topics of other sources along, because Kafka cannot take them back. */

@@ -243,7 +243,7 @@ class ForwardTest {
                         world.log(0), MemoryRecords.withIdempotentRecords(Compression.NONE, id, (short) 0, 0, record));
             }
             world.target.write(world.log(1), MemoryRecords.withRecords(Compression.NONE, record));
-            world.mirror.run(2_000);
+            world.mirror.run(30_000);
             assertThat(ok(world.operator.push(TOPIC, Permit.RECREATE, Permit.DRY_RUN))
                             .topics()
                             .get(0)

@@ -91,6 +91,7 @@ class BufferTest {
             assertThat(world.mirror.log(TOPIC, 0).start()).isEqualTo(world.log(0).end);
             world.mirror.await("the shutdown", world.simulated.nodes().get(0).stop()::isDone);
             world.mirror.run(120_000);
+            world.source.holes = 0.9;
             world.write();
             world.simulated.nodes().get(0).start();
 

@@ -108,6 +108,23 @@ class PushPlanTest {
     }
 
     @Test
+    void aSlowWriterMustMissTwoWrites() {
+        simulate(world -> {
+            world.mirrorTopic();
+            world.drain();
+            for (int write = 0; write < 3; write++) {
+                world.mirror.run(20_000);
+                world.source.produce(world.log(0));
+            }
+            world.mirror.run(30_000);
+            assertThat(refusal(world.operator.push(TOPIC, Permit.RECREATE)))
+                    .containsExactly(StatusCode.PUSH_SLOW_WRITERS);
+            world.mirror.run(10_000);
+            ok(world.operator.push(TOPIC, Permit.RECREATE));
+        });
+    }
+
+    @Test
     void activeWritersAreRefused() {
         simulate(world -> {
             world.mirrorTopic();

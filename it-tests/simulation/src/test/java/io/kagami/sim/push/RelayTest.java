@@ -79,6 +79,7 @@ class RelayTest {
             world.relay();
             ok(world.from.pause(TOPIC));
             world.mirror.run(120_000);
+            world.source.holes = 0.9;
             world.write();
             ok(world.from.resume(TOPIC));
             world.awaitRelayed();

@@ -110,6 +110,20 @@ class TwoSourcesTest {
     }
 
     @Test
+    void theFailbackOfAllTopicsLeavesThoseOfAnotherSource() {
+        simulate(world -> {
+            world.mirrorTopic();
+            West west = West.start(world, "t1");
+            world.drain();
+            ok(west.operator.stop("t1"));
+            assertThat(ok(world.operator.push("all")).topics())
+                    .extracting(result -> result.topic())
+                    .containsExactly(TOPIC);
+            assertThat(world.source.topics).doesNotContainKey("t1");
+        });
+    }
+
+    @Test
     void aPatternCreatesTheTopicButDoesNotContinueAnExpiredOne() {
         simulate(world -> {
             world.mirrorTopic();

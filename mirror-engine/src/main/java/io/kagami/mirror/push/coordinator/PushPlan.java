@@ -93,6 +93,7 @@ final class PushPlan {
 
     private Readers readers = Readers.NONE;
     private List<TargetLog> logs = List.of();
+    private TargetWriters.Found writers = TargetWriters.Found.NONE;
     private List<Survey> surveys;
     /** What the push is expected to leave in each partition; none until all nodes have format 11. */
     private List<Traces> traces = List.of();
@@ -144,7 +145,9 @@ final class PushPlan {
     }
 
     private CompletableFuture<Void> inspect() {
+        // A move tells its clusters apart itself, because two can have the same ID.
         if (local.role().isWrittenByMirror()
+                && !peers.mirror().isBuffer()
                 && !new TopicOrigins(
                                 peers.mirror().cluster(),
                                 peers.client().cluster().pinned())
@@ -269,6 +272,7 @@ final class PushPlan {
                     return peers.flow().delay(unused ? 0 : QUIET_MS);
                 })
                 .thenCompose(later -> requireQuiet())
+                .thenCompose(still -> requireStoppedProducers())
                 .thenCompose(quiet -> {
                     List<Notice> failures = earlier
                             .flatMap(Push::divergence)
@@ -329,7 +333,7 @@ final class PushPlan {
                 .isPresent();
         return peers.logsOf(target).thenAccept(now -> {
             Set<Integer> partitions = new TreeSet<>();
-            Set<Long> writers = new TreeSet<>();
+            Set<Long> producers = new TreeSet<>();
             for (int number = 0; number < now.size(); number++) {
                 TargetLog before = logs.get(number);
                 List<Long> active = foreign(now.get(number))
@@ -339,13 +343,23 @@ final class PushPlan {
                         .toList();
                 if (!active.isEmpty() || (!pushing && now.get(number).endOffset() != before.endOffset())) {
                     partitions.add(number);
-                    writers.addAll(active);
+                    producers.addAll(active);
                 }
             }
             if (!partitions.isEmpty()) {
                 throw new Halt(StatusCode.PUSH_ACTIVE_WRITERS
                         .of(Texts.named(partitions, String::valueOf))
-                        .with("producers", writers.isEmpty() ? null : Texts.named(writers, String::valueOf)));
+                        .with("producers", producers.isEmpty() ? null : Texts.named(producers, String::valueOf)));
+            }
+        });
+    }
+
+    /** An undo has waited for them itself. */
+    private CompletableFuture<Void> requireStoppedProducers() {
+        return new TargetWriters(peers, local, target.id()).find(logs).thenAccept(found -> {
+            writers = found;
+            if (!undo && !found.producers().haveStopped()) {
+                throw new Halt(StatusCode.PUSH_SLOW_WRITERS.of(found.producers().quietSeconds()));
             }
         });
     }
@@ -460,20 +474,18 @@ final class PushPlan {
         if (obstacles.isEmpty()) {
             return keep();
         }
-        List<PushProgress> known =
-                surveys != null ? starts() : earlier.map(Push::partitions).orElse(List.of());
-        return new TailWriters(peers, local, target.id()).find(logs, known).thenCompose(writers -> {
-            PushResults.naming(StatusCode.PUSH_RECENT_WRITERS, List.copyOf(writers.tailSet(0L)))
-                    .forEach(notices::add);
-            if (writers.contains(-1L)) {
-                notices.add(StatusCode.PUSH_RECENT_PLAIN_WRITERS.of());
-            }
-            if (mayRecreate) {
-                return recreate(obstacles.get(0));
-            }
-            refusals.addAll(obstacles);
-            return completedFuture(null);
-        });
+        PushResults.naming(
+                        StatusCode.PUSH_RECENT_WRITERS,
+                        List.copyOf(writers.ids().tailSet(0L)))
+                .forEach(notices::add);
+        if (writers.ids().contains(-1L)) {
+            notices.add(StatusCode.PUSH_RECENT_PLAIN_WRITERS.of());
+        }
+        if (mayRecreate) {
+            return recreate(obstacles.get(0));
+        }
+        refusals.addAll(obstacles);
+        return completedFuture(null);
     }
 
     private CompletableFuture<Void> keep() {
@@ -557,10 +569,9 @@ final class PushPlan {
                 .thenCompose(outlook -> {
                     traces = outlook.traces();
                     notices.addAll(Traces.notices(traces));
-                    outlook.excess(last)
-                            .ifPresent((acceptsConfigs ? notices : refusals)::add);
+                    outlook.excess(last).ifPresent((acceptsConfigs ? notices : refusals)::add);
                     outlook.oversize(last).ifPresent(refusals::add);
- if (outlook.hasUnfilledGaps() && needsFillers(last)) {
+                    if (outlook.hasUnfilledGaps() && needsFillers(last)) {
                         refusals.add(StatusCode.PUSH_NEEDS_CLEANER.of(
                                 noFillers == null
                                         ? "the records before them are younger than min.compaction.lag.ms"
@@ -600,8 +611,7 @@ final class PushPlan {
                 && peers.mirror().compacted(local.name())
                 // A buffer has only the start of each log.
                 && (peers.mirror().isBuffer()
-                        || surveys.stream()
-                                .anyMatch(survey -> survey.cost().withFillers().fillers() > 0))) {
+                        || surveys.stream().anyMatch(survey -> survey.cost().holes() > 1))) {
             notices.add(StatusCode.PUSH_NO_FILLERS.of(noFillers.reason()));
         }
         cost.overload(roundTripMs).ifPresent(notices::add);

@@ -2,7 +2,6 @@ package io.kagami.mirror.push.leader;
 
 import io.kagami.log.core.BatchHeader;
 import io.kagami.protocol.records.BatchView;
-import io.kagami.protocol.status.PushCost;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -12,9 +11,6 @@ import java.util.function.Predicate;
  * @param gaps those that no batch has, as compaction or an offset gap leaves them; the rest are markers and aborted records
  */
 record Holes(long count, long runs, long gaps, long gapRuns) {
-    /** Fewer runs say nothing about the unread offsets. */
-    private static final int EXTRAPOLATED_RUNS_MIN = 8;
-
     static Holes of(Batches batches, long from) {
         long hidden = 0;
         long hiddenRuns = 0;
@@ -38,16 +34,6 @@ record Holes(long count, long runs, long gaps, long gapRuns) {
             gapRuns++;
         }
         return new Holes(hidden + gaps, hiddenRuns + gapRuns, gaps, gapRuns);
-    }
-
-    /**
-     * Whether the gaps are worth a sweep. Markers and aborted records never are, because the pause of each sweep would collect enough for the next.
-     *
-     * @param weight how many reads like this one the backlog has
-     */
-    boolean beginFillers(double weight) {
-        double factor = gapRuns >= EXTRAPOLATED_RUNS_MIN ? Math.max(1, weight) : 1;
-        return PushCost.prefersFillers(Math.round(gaps * factor), Math.round(gapRuns * factor));
     }
 
     /** The last offset of the range that has no visible record, or -1. */

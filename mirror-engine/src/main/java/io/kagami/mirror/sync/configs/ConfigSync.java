@@ -17,7 +17,6 @@ import io.kagami.mirror.sync.configs.core.ConfigRules.Action;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.EffectiveConfigs;
 import io.kagami.mirror.sync.configs.core.HeldRecords;
-import io.kagami.mirror.sync.configs.core.MinIsr;
 import io.kagami.mirror.sync.configs.core.Offloading;
 import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.mirror.sync.configs.core.SourcePolicy;
@@ -534,10 +533,7 @@ public final class ConfigSync {
                 wanted.putAll(markers(destination.baseline(true), inputs.source()));
             }
             if (mirror.cluster().supports(Feature.FORMAT_11)) {
-                wanted.compute(RetentionRules.SOURCE_MIN_ISR, (key, before) -> MinIsr.toStore(inputs.source()));
-                wanted.compute(
-                        RetentionRules.SOURCE_CONFIGS,
-                        (key, before) -> UnsyncedConfigs.toStore(destination, inputs.source()));
+                UnsyncedConfigs.mark(wanted, destination, inputs.source());
             }
             wanted.remove(RetentionRules.SOURCE_POLICY);
             return destination.changesTo(inputs.accept() ? wanted : withSourcePolicy(wanted, inputs.source()));

@@ -1,12 +1,14 @@
 package io.kagami.mirror.sync.configs;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.source.SourceConfigs;
 import io.kagami.mirror.sync.configs.core.ConfigRules.Action;
 import io.kagami.mirror.sync.configs.core.ConfigRules.Change;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
 import io.kagami.mirror.sync.configs.core.EffectiveConfigs;
 import io.kagami.mirror.sync.configs.core.RetentionRules;
+import io.kagami.mirror.sync.configs.core.UnsyncedConfigs;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Remedy;
@@ -56,6 +58,10 @@ public final class TopicOverrides {
                                 ? RetentionRules.placeholders(blank)
                                 : usable(topic, changes.computeIfAbsent(source, alike -> blank.changes(alike, true))));
                 overrides.putAll(mirror.offloadOverrides(topic, overrides, Optional.ofNullable(source)));
+                // A push can be planned before the first sync.
+                if (source != null && mirror.cluster().supports(Feature.FORMAT_11)) {
+                    UnsyncedConfigs.mark(overrides, blank, source);
+                }
                 byTopic.put(topic, new Initial(overrides, source == null ? unreadWarning(topic) : null));
             }
             return byTopic;

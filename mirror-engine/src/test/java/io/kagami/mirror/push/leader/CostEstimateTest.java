@@ -60,7 +60,8 @@ class CostEstimateTest {
 
     @Test
     void aSingleGapIsNotExtrapolated() {
-        assertThat(costOf(1, 1, 0, true).holes()).isEqualTo(1);
+        assertThat(costOf(1, 1, 0, false).holes()).isEqualTo(1);
+        assertThat(costOf(1, 1, 0, true).fillers()).isEqualTo(1);
     }
 
     @Test

@@ -23,6 +23,12 @@ public final class UnsyncedConfigs {
 
     private UnsyncedConfigs() {}
 
+    /** Sets or removes the markers among a topic's overrides. Requires format version 11. */
+    public static void mark(Map<String, String> overrides, DestinationConfigs topic, EffectiveConfigs source) {
+        overrides.compute(RetentionRules.SOURCE_MIN_ISR, (key, before) -> MinIsr.toStore(source));
+        overrides.compute(RetentionRules.SOURCE_CONFIGS, (key, before) -> toStore(topic, source));
+    }
+
     /** The marker's value, or null if the topic needs none. */
     public static String toStore(DestinationConfigs topic, EffectiveConfigs source) {
         String entries = new TreeMap<>(source.values())
