@@ -357,7 +357,10 @@ final class SegmentedLog implements PartitionLog {
                 int size = BatchHeader.sizeInBytes(batches, at);
                 long last = BatchHeader.lastOffset(batches, at);
                 boolean full = chain.isFullFor(at - runStart, entries, size, last, nowMs, options);
-                if (full || chain.isDue(BatchHeader.maxTimestamp(batches, at), nowMs, options)) {
+                // The marker of a stop is no write. A roll would expose updates to the cleaner that the source still
+                // has.
+                boolean stop = BatchHeader.control(batches, at) && BatchHeader.producerId(batches, at) < 0;
+                if (full || (!stop && chain.isDue(BatchHeader.maxTimestamp(batches, at), nowMs, options))) {
                     writeRun(batches, runStart, at, null);
                     chain.rollFor(batches, at, endOffset, nowMs);
                     snapshots.take(endOffset, producers);

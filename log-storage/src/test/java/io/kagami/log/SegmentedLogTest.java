@@ -6,6 +6,8 @@ import static io.kagami.log.TestBatches.message;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.log.core.BatchHeader;
+import io.kagami.log.core.ControlBatch;
 import io.kagami.log.disk.DiskSpace;
 import io.kagami.log.disk.FileDisk;
 import java.io.IOException;
@@ -104,6 +106,22 @@ class SegmentedLogTest {
         log.appendMirrored(batch(2, 0, 1));
         assertThat(file(0, ".log")).exists();
         assertThat(file(1, ".log")).exists();
+        assertThat(file(2, ".log")).exists();
+        directory.close();
+    }
+
+    @Test
+    void theMarkerOfAStopRollsNoSegmentByTime() {
+        options = new LogOptions(1 << 20, 1000, 0, 1 << 16);
+        PartitionLog log = fresh();
+        log.appendMirrored(batch().offset(0).timestamps(5000, 5000).build());
+        ByteBuffer marker = ByteBuffer.allocate(ControlBatch.RESET_BYTES);
+        ControlBatch.putReset(marker, 9000);
+        BatchHeader.stampBaseOffset(marker.flip(), 0, 1);
+        BatchHeader.stampLeaderEpoch(marker, 0, 0);
+        log.appendMirrored(marker);
+        assertThat(file(1, ".log")).doesNotExist();
+        log.appendMirrored(batch().offset(2).timestamps(9000, 9000).build());
         assertThat(file(2, ".log")).exists();
         directory.close();
     }

@@ -248,7 +248,11 @@ class ForwardTest {
                             .topics()
                             .get(0)
                             .causes())
-                    .contains(StatusCode.PUSH_RECENT_WRITERS.of("77"), StatusCode.PUSH_RECENT_PLAIN_WRITERS.of());
+                    .contains(StatusCode.PUSH_RECENT_PLAIN_WRITERS.of())
+                    .filteredOn(notice -> notice.is(StatusCode.PUSH_RECENT_WRITERS))
+                    .flatMap(notice -> List.of(notice.values().get("producers").split(", ")))
+                    .contains("77")
+                    .doesNotContain(Long.toString(alias));
         });
     }
 
