@@ -1,0 +1,34 @@
+package io.kagami.it.twin;
+
+import io.kagami.it.twin.Recipe.Trait;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Config;
+
+/** Decides from a topic's properties whether the code of its refusal is true. Any other code is false. */
+final class Refusals {
+    private static final int MARKER_BYTES = 78;
+
+    private final Survey original;
+    private final Map<String, Config> configs;
+
+    Refusals(Survey original) {
+        this.original = original;
+        this.configs = original.site().configs(original.names());
+    }
+
+    boolean isTrue(String code, Recipe recipe, Site destination) {
+        return switch (code) {
+            case "ACLS_MISSING", "PUSH_TARGET_OPEN" -> recipe.has(Trait.DENY) && !recipe.has(Trait.DENY_PREPARED);
+            case "PUSH_EXCEEDS_RETENTION" -> markersExceedRetention(recipe);
+            default -> false;
+        };
+    }
+
+    private boolean markersExceedRetention(Recipe recipe) {
+        long limit = Long.parseLong(configs.get(recipe.name()).get("retention.bytes").value());
+        return limit >= 0
+                && recipe.topicPartitions().stream()
+                        .map(original.logs()::get)
+                        .anyMatch(log -> log.holes() > 0 && log.bytes() + log.holes() * MARKER_BYTES > limit);
+    }
+}
