@@ -115,6 +115,10 @@ record Recipe(
         return configs.getOrDefault("cleanup.policy", "").contains("compact");
     }
 
+    boolean hasSmallSegments() {
+        return configs.containsKey("segment.bytes") && Integer.parseInt(configs.get("segment.bytes")) < 1 << 20;
+    }
+
     boolean isTiered() {
         return configs.containsKey("remote.storage.enable");
     }

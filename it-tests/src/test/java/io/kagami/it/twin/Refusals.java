@@ -20,6 +20,8 @@ final class Refusals {
         return switch (code) {
             case "ACLS_MISSING", "PUSH_TARGET_OPEN" -> recipe.has(Trait.DENY) && !recipe.has(Trait.DENY_PREPARED);
             case "PUSH_EXCEEDS_RETENTION" -> markersExceedRetention(recipe);
+            case "PUSH_UNTIERED" -> recipe.isTiered() && !destination.abilities().contains(Ability.TIERED_STORAGE);
+            case "PUSH_CONFIGS_REFUSED" -> recipe.hasSmallSegments() && !destination.abilities().contains(Ability.SMALL_SEGMENTS);
             default -> false;
         };
     }

@@ -1,7 +1,5 @@
 package io.kagami.it.twin;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.kagami.it.support.FullTier;
 import io.kagami.it.support.Sources;
 import io.kagami.it.twin.Recipe.SizeLimit;
@@ -20,7 +18,12 @@ class TwinFailbackIT {
                 Site kagami = new KagamiSite("failback", 1)) {
             Twins twins = new Twins("failback", kafka.abilities(), kafka);
             Mirror mirror = Mirror.create(kagami, kafka);
-            migrate(mirror, twins.recipes().stream().filter(TwinFailbackIT::keepsAll).toList());
+            if (!continued(twins).isEmpty()) {
+                new Author(kafka, continued(twins)).write();
+                twins.fail(mirror.run("start", Recipe.names(continued(twins))));
+                mirror.awaitCopy(Recipe.names(continued(twins)));
+                twins.fail(mirror.run("drain", Recipe.names(continued(twins)), Twins.TIMEOUT));
+            }
             twins.generate(kagami, 0);
 
             twins.admit(topics -> mirror.run("push", topics));
@@ -30,21 +33,12 @@ class TwinFailbackIT {
         }
     }
 
-    /** Where both clusters have removed records by their own segments, neither is the original. */
-    private static boolean keepsAll(Recipe recipe) {
-        return !recipe.isCompacted()
-                && recipe.sizeLimit() == SizeLimit.NONE
-                && (recipe.clock().step().isZero() || "-1".equals(recipe.configs().get("retention.ms")));
-    }
-
-    /** The topics begin on Kafka, and will get their records a second time on Kagami. */
-    private static void migrate(Mirror mirror, List<Recipe> recipes) {
-        if (!recipes.isEmpty()) {
-            new Author(mirror.kafka(), recipes).write();
-            List<String> topics = Recipe.names(recipes);
-            assertThat(mirror.run("start", topics)).isEmpty();
-            mirror.awaitCopy(topics);
-            assertThat(mirror.run("drain", topics, Twins.TIMEOUT)).isEmpty();
-        }
+    /** The topics that begin on Kafka. Where both clusters had removed records by their own segments, neither would be the original. */
+    private static List<Recipe> continued(Twins twins) {
+        return twins.recipes().stream()
+                .filter(recipe -> !recipe.isCompacted()
+                        && recipe.sizeLimit() == SizeLimit.NONE
+                        && (recipe.clock().step().isZero() || "-1".equals(recipe.configs().get("retention.ms"))))
+                .toList();
     }
 }

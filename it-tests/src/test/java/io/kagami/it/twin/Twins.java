@@ -62,6 +62,7 @@ final class Twins {
         String only = System.getProperty("twin.only");
         recipes = (only == null ? IntStream.range(0, TOPICS) : Stream.of(only.split(",")).mapToInt(Integer::parseInt))
                 .mapToObj(number -> Generator.recipe(31 * SEED + name.hashCode(), number, abilities))
+                .filter(recipe -> !recipe.name().matches(System.getProperty("twin.skip", "")))
                 .toList();
         remaining = new ArrayList<>(recipes);
     }
