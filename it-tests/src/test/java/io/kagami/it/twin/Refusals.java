@@ -6,7 +6,8 @@ import org.apache.kafka.clients.admin.Config;
 
 /** Decides from a topic's properties whether the code of its refusal is true. Any other code is false. */
 final class Refusals {
-    private static final int MARKER_BYTES = 78;
+    /** A marker, and the header of the batch that it splits off. */
+    private static final int HOLE_BYTES = 78 + 61;
 
     private final Survey original;
     private final Map<String, Config> configs;
@@ -31,6 +32,6 @@ final class Refusals {
         return limit >= 0
                 && recipe.topicPartitions().stream()
                         .map(original.logs()::get)
-                        .anyMatch(log -> log.holes() > 0 && log.bytes() + log.holes() * MARKER_BYTES > limit);
+                        .anyMatch(log -> !log.markers().isEmpty() && log.bytes() + log.holes() * HOLE_BYTES > limit);
     }
 }

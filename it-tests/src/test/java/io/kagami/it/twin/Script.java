@@ -46,7 +46,7 @@ final class Script {
     private final Recipe recipe;
     private final TopicPartition partition;
     private final Random random;
-    private final long beganMs = System.currentTimeMillis();
+    private long baseMs = System.currentTimeMillis();
     private int step;
     private int uniqueKeys;
 
@@ -86,8 +86,9 @@ final class Script {
         return writes;
     }
 
-    /** The batch that begins the active segment. */
+    /** The batch that begins the active segment, because it is later than the history. */
     List<Write> roll() {
+        baseMs += 10;
         return List.of(new Write(partition, List.of(batch(1, i -> ordinary(false))), Ending.PLAIN));
     }
 
@@ -148,15 +149,16 @@ final class Script {
 
     /** A time of the past lies half an hour from every limit, so no record expires during a run. */
     private long timestamp() {
-        long pastMs = beganMs - Duration.ofMinutes(30).toMillis();
+        int left = recipe.batches() - step;
+        long pastMs = baseMs - Duration.ofMinutes(30).toMillis();
         long stepMs = recipe.clock().step().toMillis();
         return switch (recipe.clock()) {
-            case NOW, APPEND -> beganMs + step;
-            case HOURLY, DAILY -> pastMs - (IDLE_STEPS + recipe.batches() - step) * stepMs;
-            case SHUFFLED -> pastMs - (IDLE_STEPS + random.nextInt(recipe.batches() + 1)) * stepMs;
-            case FUTURE -> beganMs + Duration.ofHours(3).toMillis() + step;
+            case NOW, APPEND -> baseMs + step;
+            case HOURLY, DAILY -> pastMs - (IDLE_STEPS + left) * stepMs;
+            case SHUFFLED -> pastMs - (IDLE_STEPS + (left == 0 ? 0 : 1 + random.nextInt(recipe.batches()))) * stepMs;
+            case FUTURE -> baseMs + Duration.ofHours(3).toMillis() + step;
             case NONE -> RecordBatch.NO_TIMESTAMP;
-            case SOME -> step % 2 == 0 ? RecordBatch.NO_TIMESTAMP : beganMs + step;
+            case SOME -> step % 2 == 0 ? RecordBatch.NO_TIMESTAMP : baseMs + step;
         };
     }
 }
