@@ -1,5 +1,6 @@
 package io.kagami.it.twin;
 
+import io.kagami.it.twin.Recipe.Gaps;
 import io.kagami.it.twin.Recipe.Trait;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Config;
@@ -21,6 +22,9 @@ final class Refusals {
         return switch (code) {
             case "ACLS_MISSING", "PUSH_TARGET_OPEN" -> recipe.has(Trait.DENY) && !recipe.has(Trait.DENY_PREPARED);
             case "PUSH_EXCEEDS_RETENTION" -> markersExceedRetention(recipe);
+            case "PUSH_NEEDS_CLEANER" -> recipe.configs().containsKey("min.compaction.lag.ms")
+                    && recipe.gaps() != Gaps.NONE
+                    && original.logs(recipe).anyMatch(log -> log.holes() > 0);
             case "PUSH_UNTIERED" -> recipe.isTiered() && !destination.abilities().contains(Ability.TIERED_STORAGE);
             case "PUSH_CONFIGS_REFUSED" -> recipe.hasSmallSegments() && !destination.abilities().contains(Ability.SMALL_SEGMENTS);
             default -> false;
@@ -30,8 +34,7 @@ final class Refusals {
     private boolean markersExceedRetention(Recipe recipe) {
         long limit = Long.parseLong(configs.get(recipe.name()).get("retention.bytes").value());
         return limit >= 0
-                && recipe.topicPartitions().stream()
-                        .map(original.logs()::get)
+                && original.logs(recipe)
                         .anyMatch(log -> !log.markers().isEmpty() && log.bytes() + log.holes() * HOLE_BYTES > limit);
     }
 }

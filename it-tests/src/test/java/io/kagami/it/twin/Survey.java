@@ -1,5 +1,6 @@
 package io.kagami.it.twin;
 
+import java.util.stream.Stream;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
@@ -8,6 +9,10 @@ import org.apache.kafka.common.TopicPartition;
 record Survey(Site site, List<Recipe> recipes, Map<TopicPartition, Log> logs) {
     static Survey of(Site site, List<Recipe> recipes) {
         return new Survey(site, recipes, Log.read(site, Recipe.partitionsOf(recipes)));
+    }
+
+    Stream<Log> logs(Recipe recipe) {
+        return recipe.topicPartitions().stream().map(logs::get);
     }
 
     List<String> names() {
