@@ -2,6 +2,8 @@ package io.kagami.it.twin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayDeque;
+import java.util.Deque;
 import io.kagami.it.push.MoveRun;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.FullTier;
@@ -86,7 +88,8 @@ class TwinMoveIT {
         twins.generate(source, 0);
         Users.addToDestination(target, twins.recipes());
         MoveRun move = MoveRun.fresh("twin-" + name);
-        List<Problem> failures = new ArrayList<>();
+        Deque<MoveRun.Report> copies = new ArrayDeque<>();
+        Deque<MoveRun.Report> finishes = new ArrayDeque<>();
 
         twins.admit(topics -> {
             List<String> options = new ArrayList<>(List.of(Twins.TIMEOUT));
@@ -95,12 +98,15 @@ class TwinMoveIT {
             if (report.json().get("state").equals("REFUSED")) {
                 return problems(report);
             }
-            failures.addAll(problems(report));
+            copies.add(report);
             return List.of();
         });
-        twins.fail(failures);
-        twins.complete(topics ->
-                problems(move.begin(source.bootstrap(), target.bootstrap(), String.join(",", topics), "--finish", Twins.TIMEOUT)));
+        copies.forEach(report -> twins.fail(problems(report)));
+        twins.complete(topics -> {
+            finishes.add(move.begin(source.bootstrap(), target.bootstrap(), String.join(",", topics), "--finish", Twins.TIMEOUT));
+            return problems(finishes.getLast());
+        });
+        twins.add(new WarningsProbe(copies.peekLast(), finishes.peekLast()));
 
         twins.judge();
     }

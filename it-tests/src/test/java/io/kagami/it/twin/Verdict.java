@@ -17,6 +17,8 @@ final class Verdict {
         FALSE_REFUSAL,
         /** The destination's topic was changed before a refusal. */
         LATE_REFUSAL,
+        /** The command does not name a difference that is allowed. */
+        UNANNOUNCED,
         MISSING,
         PARTITIONS,
         START,
