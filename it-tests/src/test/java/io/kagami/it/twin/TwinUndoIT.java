@@ -25,25 +25,38 @@ import org.junit.jupiter.api.Test;
 class TwinUndoIT {
     @Test
     void undoneTopicsBehaveAsBeforeTheMistake() throws IOException {
-        try (Site kafka = new KafkaSite("undo-source", Sources.NEWEST, 3, Set.of(), Map.of());
-                Site kagami = new KagamiSite("undo", 1)) {
+        try (Site kafka = new KafkaSite("undo-source", Sources.NEWEST, 3, Set.of(), Map.of())) {
             Twins twins = new Twins("undo", kafka.abilities(), kafka);
+            undo(twins, twins.generate(kafka, Twins.STOP_MARKER));
+            twins.judge();
+        }
+    }
+
+    @Test
+    void aConsumerWithoutAGroupGetsNoRecordThatNobodyWrote() throws IOException {
+        try (Site kafka = new KafkaSite("undo-bystander", Sources.NEWEST, 1, Set.of(), Map.of())) {
+            Twins twins = new Twins("bystander", Set.of(Ability.TWO_TIMESTAMP_LIMITS), kafka);
             Survey original = twins.generate(kafka, Twins.STOP_MARKER);
-            Mirror mirror = Mirror.create(kagami, kafka);
+            try (Bystander bystander = new Bystander(original)) {
+                undo(twins, original);
+                twins.add(bystander);
+            }
+            twins.compare();
+        }
+    }
+
+    private static void undo(Twins twins, Survey original) {
+        try (Site kagami = new KagamiSite("undo", 1)) {
+            Mirror mirror = Mirror.create(kagami, original.site());
             twins.fail(mirror.run("start", twins.names()));
             mirror.awaitCopy(twins.names());
             // This also syncs the groups.
             mirror.cli("verify", twins.names()).ok();
 
-            try (Bystander bystander = new Bystander(original)) {
-                makeMistakes(original, twins.recipes());
-                awaitKept(kagami, twins.names());
-                twins.admit(topics -> mirror.run("undo", topics, "--dry-run"));
-                twins.complete(topics -> mirror.run("undo", topics, "--timeout=2m"));
-                twins.add(bystander);
-            }
-
-            twins.judge();
+            makeMistakes(original, twins.recipes());
+            awaitKept(kagami, twins.names());
+            twins.admit(topics -> mirror.run("undo", topics, "--dry-run"));
+            twins.complete(topics -> mirror.run("undo", topics, "--timeout=2m"));
         }
     }
 

@@ -173,13 +173,20 @@ final class Twins {
         return state;
     }
 
-    /** The last step. It fails with all differences of the run. */
+    /** The last step. */
     void judge() throws IOException {
         say("moved");
         dropMissing();
         if (!remaining.isEmpty()) {
             new Aging(destination, names()).run();
             say("aged");
+        }
+        compare();
+    }
+
+    /** Fails with all differences of the run. */
+    void compare() {
+        if (!remaining.isEmpty()) {
             Survey twin = Survey.of(destination, recipes());
             probes.forEach(probe -> probe.judge(twin, verdict));
         }
