@@ -1,9 +1,9 @@
 package io.kagami.mirror.peer;
 
-import io.kagami.mirror.push.core.Traces;
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.core.PushProgress;
+import io.kagami.mirror.push.core.Traces;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
@@ -127,8 +127,9 @@ public interface PushCalls {
     /**
      * @param gaps whether the log has offsets that no batch has, and that would become markers
      * @param sizeInBytes of the log on this cluster
+     * @param recordBytes the largest record takes at least so many
      */
-    record Outlook(Traces traces, boolean gaps, long sizeInBytes) {}
+ record Outlook(Traces traces, boolean gaps, long sizeInBytes, long recordBytes) {}
 
     /**
      * What a push from this offset would leave on the target. A buffer knows only the start of its source's log. Requires format version 11.
@@ -136,7 +137,8 @@ public interface PushCalls {
      * @param retention as in a {@link Target}
      * @param compactionLagMs the topic's {@code min.compaction.lag.ms}, or -1 if the push writes no fillers
      */
-    CompletionStage<Outlook> outlook(MirrorPartition partition, long fromOffset, Map<String, String> retention, long compactionLagMs);
+    CompletionStage<Outlook> outlook(
+            MirrorPartition partition, long fromOffset, Map<String, String> retention, long compactionLagMs);
 
     /** @param offset the range's common offset, unless records below it differ or records above it are equal */
     record TailStart(long offset) {}
