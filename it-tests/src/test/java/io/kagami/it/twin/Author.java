@@ -72,6 +72,10 @@ final class Author {
         configure(recipes, recipe -> {
             Map<String, String> configs = new HashMap<>(recipe.configs());
             configs.remove("min.compaction.lag.ms");
+            if (recipe.isCompacted()) {
+                // The segment with the log start offset counts as clean too, so the topic's own ratio may never be reached.
+                configs.put("min.cleanable.dirty.ratio", "0.01");
+            }
             return configs;
         });
         Canaries.awaitCleaning(site);
