@@ -61,14 +61,21 @@ final class Aging {
     }
 
     private void electPreferredLeaders() {
-        Eventually.within(Site.PATIENCE).alias("the election of the preferred leaders").until(() -> {
-            Set<TopicPartition> due = partitions(partition -> !partition.replicas().get(0).equals(partition.leader())
-                    && partition.isr().contains(partition.replicas().get(0)));
-            if (!due.isEmpty()) {
-                Fill.get(site.admin().electLeaders(ElectionType.PREFERRED, due).partitions());
-            }
-            return due.isEmpty();
-        });
+        Eventually.within(Site.PATIENCE)
+                .alias("the election of the preferred leaders")
+                .until(() -> {
+                    Set<TopicPartition> due =
+                            partitions(partition -> !partition.replicas().get(0).equals(partition.leader())
+                                    && partition
+                                            .isr()
+                                            .contains(partition.replicas().get(0)));
+                    if (!due.isEmpty()) {
+                        Fill.get(site.admin()
+                                .electLeaders(ElectionType.PREFERRED, due)
+                                .partitions());
+                    }
+                    return due.isEmpty();
+                });
     }
 
     /** True also if the node has no replica of it. */

@@ -73,7 +73,8 @@ final class Author {
             Map<String, String> configs = new HashMap<>(recipe.configs());
             configs.remove("min.compaction.lag.ms");
             if (recipe.isCompacted()) {
-                // The segment with the log start offset counts as clean too, so the topic's own ratio may never be reached.
+                // The segment with the log start offset counts as clean too, so the topic's own ratio may never be
+                // reached.
                 configs.put("min.cleanable.dirty.ratio", "0.01");
             }
             return configs;
@@ -124,8 +125,10 @@ final class Author {
         Map<TopicPartition, RecordsToDelete> deletions = new HashMap<>();
         for (Recipe recipe : recipes) {
             Random random = new Random(recipe.seed());
-            for (TopicPartition partition : recipe.start() == Start.ZERO ? List.<TopicPartition>of() : recipe.topicPartitions()) {
-                long start = recipe.start() == Start.FAR ? Script.FAR_START : 1 + random.nextInt(1 + recipe.batches() / 2);
+            for (TopicPartition partition :
+                    recipe.start() == Start.ZERO ? List.<TopicPartition>of() : recipe.topicPartitions()) {
+                long start =
+                        recipe.start() == Start.FAR ? Script.FAR_START : 1 + random.nextInt(1 + recipe.batches() / 2);
                 deletions.put(partition, RecordsToDelete.beforeOffset(Math.min(start, ends.get(partition))));
             }
         }
@@ -133,17 +136,19 @@ final class Author {
     }
 
     private long sizeLimit(Recipe recipe) {
-        long largest = recipe.topicPartitions().stream()
-                .mapToLong(this::bytes)
-                .max()
-                .orElseThrow();
+        long largest =
+                recipe.topicPartitions().stream().mapToLong(this::bytes).max().orElseThrow();
         return switch (recipe.sizeLimit()) {
             case ROOMY -> 4 * largest + 1_000;
             case TIGHT -> largest + largest / 10 + 1_000;
             // One full segment goes, and half of the next is the margin.
-            case REACHED -> Math.max(
-                    largest - 14L * Integer.parseInt(recipe.configs().get("segment.bytes")) / 10,
-                    recipe.topicPartitions().stream().skip(1).mapToLong(this::bytes).sum());
+            case REACHED ->
+                Math.max(
+                        largest - 14L * Integer.parseInt(recipe.configs().get("segment.bytes")) / 10,
+                        recipe.topicPartitions().stream()
+                                .skip(1)
+                                .mapToLong(this::bytes)
+                                .sum());
             case NONE -> -1;
         };
     }

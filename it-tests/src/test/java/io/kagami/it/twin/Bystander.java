@@ -30,7 +30,8 @@ final class Bystander implements Probe, AutoCloseable {
             while (!closed) {
                 for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(200))) {
                     TopicPartition partition = new TopicPartition(record.topic(), record.partition());
-                    if (!Log.Entry.of(record).equals(original.logs().get(partition).records().get(record.offset()))) {
+                    if (!Log.Entry.of(record)
+                            .equals(original.logs().get(partition).records().get(record.offset()))) {
                         invented.merge(partition, 1, Integer::sum);
                     }
                 }
@@ -40,7 +41,8 @@ final class Bystander implements Probe, AutoCloseable {
 
     @Override
     public void judge(Survey twin, Verdict verdict) {
-        invented.forEach((partition, records) -> verdict.differs(Kind.BYSTANDER, partition, records + " records that nobody wrote"));
+        invented.forEach((partition, records) ->
+                verdict.differs(Kind.BYSTANDER, partition, records + " records that nobody wrote"));
     }
 
     @Override

@@ -64,7 +64,8 @@ final class Canaries {
                 send(partition, "roll", 1);
             }
             Map<TopicPartition, Long> ends = site.ends(expiring);
-            Eventually.within(Site.PATIENCE).alias("retention").until(() -> site.starts(expiring).equals(ends));
+            Eventually.within(Site.PATIENCE).alias("retention").until(() -> site.starts(expiring)
+                    .equals(ends));
             replaced.forEach((partition, offset) -> Eventually.within(Site.PATIENCE)
                     .alias("the cleaning of " + partition)
                     .until(() -> firstOffset(partition, offset) > offset));
@@ -75,7 +76,8 @@ final class Canaries {
     private List<TopicPartition> create(Map<String, String> configs) {
         String topic = "canary-" + USES.incrementAndGet();
         Map<String, String> all = new HashMap<>(configs);
-        all.putAll(Map.of("message.timestamp.type", "CreateTime", "min.insync.replicas", "1", "compression.type", "producer"));
+        all.putAll(Map.of(
+                "message.timestamp.type", "CreateTime", "min.insync.replicas", "1", "compression.type", "producer"));
         Map<Integer, List<Integer>> replicas = IntStream.range(0, site.brokers())
                 .boxed()
                 .collect(Collectors.toMap(partition -> partition, partition -> List.of(partition + 1)));

@@ -10,7 +10,8 @@ import org.apache.kafka.clients.admin.Config;
 /** The effective value of each config that either topic overrides, or that decides which records a topic accepts and keeps. */
 final class ConfigsProbe implements Probe {
     private static final String ONE_LIMIT = "message.timestamp.difference.max.ms";
-    private static final Set<String> TWO_LIMITS = Set.of("message.timestamp.before.max.ms", "message.timestamp.after.max.ms");
+    private static final Set<String> TWO_LIMITS =
+            Set.of("message.timestamp.before.max.ms", "message.timestamp.after.max.ms");
     private static final Set<String> DECISIVE = Set.of(
             "cleanup.policy",
             "retention.ms",
@@ -39,7 +40,9 @@ final class ConfigsProbe implements Probe {
             keys.stream()
                     .filter(key -> !Objects.equals(value(original, key), value(actual, key)))
                     .forEach(key -> verdict.differs(
-                            Kind.CONFIG, topic, key + "=" + value(actual, key) + " instead of " + value(original, key)));
+                            Kind.CONFIG,
+                            topic,
+                            key + "=" + value(actual, key) + " instead of " + value(original, key)));
         });
     }
 

@@ -55,11 +55,13 @@ final class ConnectWorker implements AutoCloseable {
                 .with(CONFIG)
                 .with("listeners", url)
                 .write(dir);
-        process = new ApplicationProcess(dir, classPath, "org.apache.kafka.connect.cli.ConnectDistributed", config.toString());
+        process = new ApplicationProcess(
+                dir, classPath, "org.apache.kafka.connect.cli.ConnectDistributed", config.toString());
     }
 
     void create(String connector, Map<String, String> config) {
-        HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+        HttpClient http =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
         HttpRequest put = HttpRequest.newBuilder(URI.create(url + "/connectors/" + connector + "/config"))
                 .header("Content-Type", "application/json")
                 .PUT(HttpRequest.BodyPublishers.ofString(JsonText.write(config)))

@@ -57,18 +57,24 @@ final class Generator {
         Clock clock = chance(25) ? Clock.DAILY : pick(Clock.values());
         Transactions transactions = clock == Clock.NONE || clock == Clock.SOME || chance(65)
                 ? Transactions.NONE
-                : pick(Transactions.COMMITTED, Transactions.SOME_ABORTED, Transactions.SOME_ABORTED, Transactions.LARGE_ABORT);
+                : pick(
+                        Transactions.COMMITTED,
+                        Transactions.SOME_ABORTED,
+                        Transactions.SOME_ABORTED,
+                        Transactions.LARGE_ABORT);
         int batches = chance(4) ? 0 : random.nextInt(4, 60);
 
         boolean oneSegment = drawSegments(transactions);
         Gaps gaps = compacted ? drawCompaction(oneSegment) : Gaps.NONE;
         boolean tiered = !compacted && abilities.contains(Ability.TIERED_STORAGE) && chance(20);
         if (tiered) {
-            configs.putAll(Map.of("remote.storage.enable", "true", "retention.ms", "-1", "local.retention.ms", "3600000"));
+            configs.putAll(
+                    Map.of("remote.storage.enable", "true", "retention.ms", "-1", "local.retention.ms", "3600000"));
         } else {
             drawRetention(clock, batches, oneSegment && !compacted);
         }
-        SizeLimit sizeLimit = tiered || policy.equals("compact") ? SizeLimit.NONE : drawSizeLimit(transactions, compacted);
+        SizeLimit sizeLimit =
+                tiered || policy.equals("compact") ? SizeLimit.NONE : drawSizeLimit(transactions, compacted);
         drawAdmission(clock);
         drawUsers();
         return new Recipe(
@@ -131,7 +137,8 @@ final class Generator {
     private void drawRetention(Clock clock, int batches, boolean mayExpire) {
         Duration oldest = clock.step().multipliedBy(Script.oldestSteps(batches));
         if (mayExpire && !oldest.isZero() && chance(50)) {
-            configs.put("retention.ms", millis(clock.step().multipliedBy(random.nextInt(2, Script.oldestSteps(batches)))));
+            configs.put(
+                    "retention.ms", millis(clock.step().multipliedBy(random.nextInt(2, Script.oldestSteps(batches)))));
         } else if (chance(40)) {
             configs.put("retention.ms", millis(oldest.plusHours(1)));
         } else if (chance(30) || oldest.compareTo(Site.DEFAULT_RETENTION) >= 0) {

@@ -38,9 +38,11 @@ final class GroupsProbe implements Probe {
                     .partitionsToOffsetAndMetadata());
             Map<TopicPartition, Long> ends = recipe.topicPartitions().stream()
                     .collect(Collectors.toMap(
-                            partition -> partition, partition -> survey.logs().get(partition).end()));
+                            partition -> partition,
+                            partition -> survey.logs().get(partition).end()));
             Log.consume(survey.site(), Map.of("group.id", recipe.consumerGroup()), ends)
-                    .forEach((partition, records) -> answers.put(partition, new Answer(text(committed.get(partition)), records)));
+                    .forEach((partition, records) ->
+                            answers.put(partition, new Answer(text(committed.get(partition)), records)));
         });
         return answers;
     }

@@ -20,7 +20,8 @@ import org.apache.kafka.clients.admin.Admin;
 /** Apache Kafka. A policy caps the message size of the topics whose names begin with {@code capped}. */
 final class KafkaSite implements Site {
     /** What makes a directory this node's. The quorum would not take a voter back without them. */
-    private static final Set<String> IDENTITY = Set.of("meta.properties", "bootstrap.checkpoint", "__cluster_metadata-0");
+    private static final Set<String> IDENTITY =
+            Set.of("meta.properties", "bootstrap.checkpoint", "__cluster_metadata-0");
 
     private final Set<Ability> abilities = EnumSet.noneOf(Ability.class);
     private final ForkedKafka kafka;
@@ -30,12 +31,14 @@ final class KafkaSite implements Site {
      * @param options {@link Ability#ACLS} and {@link Ability#TIERED_STORAGE}, if they are wanted
      * @param defaults further properties of the brokers
      */
-    KafkaSite(String name, String version, int brokers, Set<Ability> options, Map<String, String> defaults) throws IOException {
+    KafkaSite(String name, String version, int brokers, Set<Ability> options, Map<String, String> defaults)
+            throws IOException {
         abilities.addAll(options);
         abilities.addAll(
                 switch (version.charAt(0)) {
                     case '2' -> Set.of(Ability.SMALL_SEGMENTS, Ability.ONE_TIMESTAMP_LIMIT);
-                    case '3' -> Set.of(Ability.SMALL_SEGMENTS, Ability.ONE_TIMESTAMP_LIMIT, Ability.TWO_TIMESTAMP_LIMITS);
+                    case '3' ->
+                        Set.of(Ability.SMALL_SEGMENTS, Ability.ONE_TIMESTAMP_LIMIT, Ability.TWO_TIMESTAMP_LIMITS);
                     default -> Set.of(Ability.SHARE_GROUPS, Ability.TWO_TIMESTAMP_LIMITS);
                 });
         Path dir = TestDirs.fresh("twin-" + name);

@@ -58,7 +58,9 @@ record Log(long start, long end, NavigableMap<Long, Entry> records, List<Long> m
                                         .filter(RecordBatch::isControlBatch)
                                         .map(RecordBatch::baseOffset)
                                         .toList(),
-                                batches.stream().mapToLong(RecordBatch::sizeInBytes).sum()));
+                                batches.stream()
+                                        .mapToLong(RecordBatch::sizeInBytes)
+                                        .sum()));
             }
         }
         return logs;
@@ -81,7 +83,8 @@ record Log(long start, long end, NavigableMap<Long, Entry> records, List<Long> m
                         consumer.poll(Duration.ofMillis(50))
                                 .forEach(record -> records.get(new TopicPartition(record.topic(), record.partition()))
                                         .put(record.offset(), Entry.of(record)));
-                        // A broker answers for one offloaded partition in each fetch, so the finished ones must give way.
+                        // A broker answers for one offloaded partition in each fetch, so the finished ones must give
+                        // way.
                         consumer.pause(ends.keySet().stream()
                                 .filter(partition -> consumer.position(partition) >= ends.get(partition))
                                 .toList());

@@ -37,7 +37,8 @@ record Mirror(Site kagami, Site kafka) {
                 Object code = topic.get("causes") instanceof List<?> causes
                         ? ((Map<?, ?>) causes.get(0)).get("code")
                         : topic.get("error");
-                problems.add(new Problem((String) topic.get("topic"), (String) code, (String) topic.get("errorMessage")));
+                problems.add(
+                        new Problem((String) topic.get("topic"), (String) code, (String) topic.get("errorMessage")));
             }
         }
         assertThat(result.exitCode() == 0).as("%s", result).isEqualTo(problems.isEmpty());
@@ -46,9 +47,20 @@ record Mirror(Site kagami, Site kafka) {
 
     Cli.Result cli(String command, List<String> topics, String... options) {
         List<String> arguments = new ArrayList<>(List.of(
-                "mirrors", command, NAME, "--bootstrap-server", kagami.bootstrap(), "--topics", String.join(",", topics), "--json"));
+                "mirrors",
+                command,
+                NAME,
+                "--bootstrap-server",
+                kagami.bootstrap(),
+                "--topics",
+                String.join(",", topics),
+                "--json"));
         arguments.addAll(List.of(options));
-        return Cli.run(Checkout.distribution().resolve("bin/kagami").toString(), arguments, Map.of(), COMMAND_TIME.toSeconds());
+        return Cli.run(
+                Checkout.distribution().resolve("bin/kagami").toString(),
+                arguments,
+                Map.of(),
+                COMMAND_TIME.toSeconds());
     }
 
     void awaitCopy(List<String> topics) {

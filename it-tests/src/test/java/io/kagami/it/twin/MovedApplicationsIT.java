@@ -41,7 +41,8 @@ class MovedApplicationsIT {
                 idle.addAll(work(source, "idle", 199));
                 lagging.addAll(work(source, "lagging", 70));
                 worker.create("tills", Map.of("connector.class", "Tills"));
-                worker.create("journal", Map.of("connector.class", "Journal", "topics", SALES, "file", journal.toString()));
+                worker.create(
+                        "journal", Map.of("connector.class", "Journal", "topics", SALES, "file", journal.toString()));
                 worker.await(() -> assertThat(Files.readAllLines(journal)).hasSizeGreaterThanOrEqualTo(ROWS));
             }
             assertThat(lagging).hasSizeLessThan(idle.size());
@@ -51,13 +52,16 @@ class MovedApplicationsIT {
                     .begin(source.bootstrap(), target.bootstrap(), "all", "--finish")
                     .finished();
 
-            assertThat(report.values("receipts", "topic")).containsAll(ConnectWorker.TOPICS).contains(SALES, JOBS.topic());
+            assertThat(report.values("receipts", "topic"))
+                    .containsAll(ConnectWorker.TOPICS)
+                    .contains(SALES, JOBS.topic());
             source.stop(1);
             try (ConnectWorker worker = new ConnectWorker("target", target)) {
                 Fill.batches(target.bootstrap(), JOBS.topic(), 1, 2);
                 idle.addAll(work(target, "idle", 209));
                 lagging.addAll(work(target, "lagging", 209));
-                worker.await(() -> assertThat(Files.readAllLines(journal)).hasSizeGreaterThanOrEqualTo(rowsOnSource + ROWS));
+                worker.await(
+                        () -> assertThat(Files.readAllLines(journal)).hasSizeGreaterThanOrEqualTo(rowsOnSource + ROWS));
             }
             List<Long> jobs = LongStream.range(0, 210).boxed().toList();
             assertThat(idle).containsExactlyInAnyOrderElementsOf(jobs);

@@ -2,14 +2,14 @@ package io.kagami.it.twin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.nio.file.Files;
 import io.kagami.cli.demo.KafkaJars;
 import io.kagami.it.support.Announce;
 import io.kagami.it.support.Checkout;
 import io.kagami.it.support.Sources;
 import io.kagami.it.support.TestDirs;
 import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

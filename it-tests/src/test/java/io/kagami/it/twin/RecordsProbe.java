@@ -21,12 +21,16 @@ record RecordsProbe(Map<TopicPartition, Log> originals, int closingMarkers) impl
             Log original = originals.get(partition);
             verdict.compare(Kind.START, partition, original.start(), log.start());
             verdict.compare(Kind.END, partition, original.end() + closingMarkers, log.end());
-            difference(original.records(), log.records()).ifPresent(text -> verdict.differs(Kind.RECORDS, partition, text));
+            difference(original.records(), log.records())
+                    .ifPresent(text -> verdict.differs(Kind.RECORDS, partition, text));
             List<Long> markers = log.markers().stream()
                     .filter(offset -> offset < original.end())
                     .toList();
             if (original.markers().isEmpty() && !markers.isEmpty()) {
-                verdict.differs(Kind.MARKERS, partition, markers.size() + " markers from offset " + markers.get(0) + " instead of none");
+                verdict.differs(
+                        Kind.MARKERS,
+                        partition,
+                        markers.size() + " markers from offset " + markers.get(0) + " instead of none");
             }
         });
     }
@@ -36,6 +40,8 @@ record RecordsProbe(Map<TopicPartition, Log> originals, int closingMarkers) impl
                 .filter(offset -> !Objects.equals(expected.get(offset), actual.get(offset)))
                 .min(Long::compare)
                 .map(offset -> actual.size() + " records instead of " + expected.size() + "; offset " + offset
-                        + (!actual.containsKey(offset) ? " is missing" : " has " + actual.get(offset) + " instead of " + expected.get(offset)));
+                        + (!actual.containsKey(offset)
+                                ? " is missing"
+                                : " has " + actual.get(offset) + " instead of " + expected.get(offset)));
     }
 }

@@ -22,17 +22,21 @@ final class Refusals {
         return switch (code) {
             case "ACLS_MISSING", "PUSH_TARGET_OPEN" -> recipe.has(Trait.DENY) && !recipe.has(Trait.DENY_PREPARED);
             case "PUSH_EXCEEDS_RETENTION" -> markersExceedRetention(recipe);
-            case "PUSH_NEEDS_CLEANER" -> recipe.configs().containsKey("min.compaction.lag.ms")
-                    && recipe.gaps() != Gaps.NONE
-                    && original.logs(recipe).anyMatch(log -> log.holes() > 0);
-            case "PUSH_UNTIERED" -> recipe.isTiered() && !destination.abilities().contains(Ability.TIERED_STORAGE);
-            case "PUSH_CONFIGS_REFUSED" -> recipe.hasSmallSegments() && !destination.abilities().contains(Ability.SMALL_SEGMENTS);
+            case "PUSH_NEEDS_CLEANER" ->
+                recipe.configs().containsKey("min.compaction.lag.ms")
+                        && recipe.gaps() != Gaps.NONE
+                        && original.logs(recipe).anyMatch(log -> log.holes() > 0);
+            case "PUSH_UNTIERED" ->
+                recipe.isTiered() && !destination.abilities().contains(Ability.TIERED_STORAGE);
+            case "PUSH_CONFIGS_REFUSED" ->
+                recipe.hasSmallSegments() && !destination.abilities().contains(Ability.SMALL_SEGMENTS);
             default -> false;
         };
     }
 
     private boolean markersExceedRetention(Recipe recipe) {
-        long limit = Long.parseLong(configs.get(recipe.name()).get("retention.bytes").value());
+        long limit =
+                Long.parseLong(configs.get(recipe.name()).get("retention.bytes").value());
         return limit >= 0
                 && original.logs(recipe)
                         .anyMatch(log -> !log.markers().isEmpty() && log.bytes() + log.holes() * HOLE_BYTES > limit);

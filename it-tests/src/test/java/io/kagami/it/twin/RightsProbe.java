@@ -25,7 +25,8 @@ final class RightsProbe implements Probe {
         Collection<AclBinding> actual = acls(twin.site());
         twin.names().stream()
                 .filter(topic -> !rights(expected, topic).equals(rights(actual, topic)))
-                .forEach(topic -> verdict.differs(Kind.RIGHTS, topic, rights(actual, topic) + " instead of " + rights(expected, topic)));
+                .forEach(topic -> verdict.differs(
+                        Kind.RIGHTS, topic, rights(actual, topic) + " instead of " + rights(expected, topic)));
     }
 
     private static Collection<AclBinding> acls(Site site) {

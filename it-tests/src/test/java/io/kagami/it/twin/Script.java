@@ -1,5 +1,7 @@
 package io.kagami.it.twin;
 
+import java.nio.ByteBuffer;
+import org.apache.kafka.common.utils.Utils;
 import io.kagami.it.support.Fill;
 import io.kagami.it.twin.Recipe.Gaps;
 import io.kagami.it.twin.Recipe.Start;
@@ -41,7 +43,11 @@ final class Script {
     /** Batches that are one transaction, or in none. */
     record Write(TopicPartition partition, List<List<SimpleRecord>> batches, Ending ending) {}
 
-    private record Content(String key, byte[] value) {}
+    private record Content(ByteBuffer key, ByteBuffer value) {
+        static Content of(String key, byte[] value) {
+            return new Content(key == null ? null : ByteBuffer.wrap(Fill.bytes(key)), Utils.wrapNullable(value));
+        }
+    }
 
     private final Recipe recipe;
     private final TopicPartition partition;
@@ -70,7 +76,8 @@ final class Script {
         while (step < recipe.batches()) {
             List<List<SimpleRecord>> batches = new ArrayList<>();
             for (int left = 1 + random.nextInt(15); left > 0 && step < recipe.batches(); left--, step++) {
-                batches.add(batch(1 + random.nextInt(recipe.batchRecords()), i -> ordinary(recipe.gaps() != Gaps.NONE)));
+                batches.add(
+                        batch(1 + random.nextInt(recipe.batchRecords()), i -> ordinary(recipe.gaps() != Gaps.NONE)));
             }
             writes.add(new Write(partition, batches, ending()));
         }
@@ -114,7 +121,7 @@ final class Script {
 
     private Content ordinary(boolean repeatsKeys) {
         String key = repeatsKeys && random.nextInt(4) > 0 ? "key-" + random.nextInt(KEYS) : uniqueKey();
-        return new Content(
+        return Content.of(
                 !recipe.isCompacted() && random.nextInt(5) == 0 ? null : key,
                 random.nextInt(10) == 0 ? null : Fill.text(random, random.nextInt(120)));
     }
@@ -122,7 +129,7 @@ final class Script {
     private Content noise(int bytes) {
         byte[] value = new byte[bytes];
         random.nextBytes(value);
-        return new Content(uniqueKey(), value);
+        return Content.of(uniqueKey(), value);
     }
 
     private String uniqueKey() {
@@ -131,7 +138,7 @@ final class Script {
 
     private List<List<SimpleRecord>> tiny(int records) {
         return IntStream.range(0, records / TINY_BATCH_RECORDS)
-                .mapToObj(n -> batch(TINY_BATCH_RECORDS, i -> new Content("hot", new byte[1])))
+                .mapToObj(n -> batch(TINY_BATCH_RECORDS, i -> Content.of("hot", new byte[1])))
                 .toList();
     }
 
@@ -143,7 +150,7 @@ final class Script {
         return IntStream.range(0, records)
                 .mapToObj(contents)
                 .map(content -> new SimpleRecord(
-                        timestamp, content.key() == null ? null : Fill.bytes(content.key()), content.value(), headers))
+                        timestamp, content.key(), content.value(), headers))
                 .toList();
     }
 

@@ -33,7 +33,9 @@ final class SearchProbe implements Probe {
                 long expected = answers.get(search).get(found.getKey());
                 long time = time(original, search);
                 if (found.getValue() != expected && !isDueToMarkers(original, time, found.getValue())) {
-                    first.putIfAbsent(found.getKey(), "time " + time + " is at offset " + found.getValue() + " instead of " + expected);
+                    first.putIfAbsent(
+                            found.getKey(),
+                            "time " + time + " is at offset " + found.getValue() + " instead of " + expected);
                 }
             }
         }
@@ -55,14 +57,19 @@ final class SearchProbe implements Probe {
         List<Log.Entry> records = List.copyOf(original.records().values());
         return records.isEmpty() || search == 0
                 ? search
-                : Math.max(0, records.get((records.size() - 1) * (search / 2) / (SEARCHES / 2 - 1)).timestamp() + search % 2);
+                : Math.max(
+                        0,
+                        records.get((records.size() - 1) * (search / 2) / (SEARCHES / 2 - 1))
+                                        .timestamp()
+                                + search % 2);
     }
 
     /** A search that finds nothing leads to the original's end. */
     private Map<TopicPartition, Long> ask(Survey survey, int search) {
         Map<TopicPartition, OffsetSpec> times = survey.logs().keySet().stream()
                 .collect(Collectors.toMap(
-                        partition -> partition, partition -> OffsetSpec.forTimestamp(time(originals.get(partition), search))));
+                        partition -> partition,
+                        partition -> OffsetSpec.forTimestamp(time(originals.get(partition), search))));
         Map<TopicPartition, Long> offsets = new HashMap<>();
         Fill.get(survey.site().admin().listOffsets(times).all())
                 .forEach((partition, found) -> offsets.put(

@@ -48,7 +48,8 @@ final class Sender implements AutoCloseable {
 
     /** Returns the offset of the first record. */
     long send(TopicPartition partition, List<SimpleRecord> batch) {
-        ProduceRequestData request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(30_000);
+        ProduceRequestData request =
+                new ProduceRequestData().setAcks((short) -1).setTimeoutMs(30_000);
         request.topicData()
                 .add(new ProduceRequestData.TopicProduceData()
                         .setName(partition.topic())

@@ -24,15 +24,16 @@ final class ShareProbe implements Probe {
             expected.putAll(ShareReader.readToEnd(original, recipe, group));
             Eventually.succeeds(
                     Site.PATIENCE,
-                    () -> Fill.get(site.admin().deleteShareGroups(List.of(group)).all()));
+                    () -> Fill.get(
+                            site.admin().deleteShareGroups(List.of(group)).all()));
         });
     }
 
     @Override
     public void judge(Survey twin, Verdict verdict) {
-        Parallel.each(
-                Recipe.with(Trait.SHARE_GROUP, twin.recipes()),
-                recipe -> ShareReader.readToEnd(twin, recipe, recipe.shareGroup()).forEach((partition, actual) -> {
+        Parallel.each(Recipe.with(Trait.SHARE_GROUP, twin.recipes()), recipe -> ShareReader.readToEnd(
+                        twin, recipe, recipe.shareGroup())
+                .forEach((partition, actual) -> {
                     ShareReader.Deliveries original = expected.get(partition);
                     if (!actual.offsets().equals(original.offsets())) {
                         verdict.differs(Kind.SHARE_GROUP, partition, actual + " instead of " + original);
@@ -40,7 +41,9 @@ final class ShareProbe implements Probe {
                     // A broker adds whole batches until a poll is full, and the partitions of a poll vary.
                     if (actual.largestPoll() >= original.largestPoll() + ShareReader.POLL_RECORDS) {
                         verdict.differs(
-                                Kind.SHARE_POLL, partition, actual.largestPoll() + " records in a poll instead of " + original.largestPoll());
+                                Kind.SHARE_POLL,
+                                partition,
+                                actual.largestPoll() + " records in a poll instead of " + original.largestPoll());
                     }
                 }));
     }

@@ -32,7 +32,8 @@ final class ShareReader implements AutoCloseable {
 
         @Override
         public String toString() {
-            return offsets().size() + " deliveries from " + offsets().stream().limit(1).toList();
+            return offsets().size() + " deliveries from "
+                    + offsets().stream().limit(1).toList();
         }
     }
 
@@ -41,7 +42,15 @@ final class ShareReader implements AutoCloseable {
 
     ShareReader(Site site, String group, String topic) {
         consumer = new KafkaShareConsumer<>(
-                Map.of("bootstrap.servers", site.bootstrap(), "group.id", group, "max.poll.records", POLL_RECORDS, "fetch.max.wait.ms", 100),
+                Map.of(
+                        "bootstrap.servers",
+                        site.bootstrap(),
+                        "group.id",
+                        group,
+                        "max.poll.records",
+                        POLL_RECORDS,
+                        "fetch.max.wait.ms",
+                        100),
                 new ByteArrayDeserializer(),
                 new ByteArrayDeserializer());
         consumer.subscribe(List.of(topic));
@@ -51,11 +60,13 @@ final class ShareReader implements AutoCloseable {
     static Map<TopicPartition, Deliveries> readToEnd(Survey survey, Recipe recipe, String group) {
         Map<TopicPartition, SharePartitionOffsetInfo> starts = Fill.get(survey.site()
                 .admin()
-                .listShareGroupOffsets(Map.of(group, new ListShareGroupOffsetsSpec().topicPartitions(recipe.topicPartitions())))
+                .listShareGroupOffsets(
+                        Map.of(group, new ListShareGroupOffsetsSpec().topicPartitions(recipe.topicPartitions())))
                 .partitionsToOffsetInfo(group));
         Map<TopicPartition, Long> lasts = new HashMap<>();
         starts.forEach((partition, start) -> {
-            Map.Entry<Long, Log.Entry> last = survey.logs().get(partition).records().lastEntry();
+            Map.Entry<Long, Log.Entry> last =
+                    survey.logs().get(partition).records().lastEntry();
             if (start != null && last != null && start.startOffset() <= last.getKey()) {
                 lasts.put(partition, last.getKey());
             }

@@ -72,10 +72,12 @@ interface Site extends AutoCloseable {
         return Fill.get(admin().describeTopics(topics).allTopicNames());
     }
 
-    default Map<TopicPartition, Long> offsets(List<TopicPartition> partitions, OffsetSpec spec, IsolationLevel isolation) {
+    default Map<TopicPartition, Long> offsets(
+            List<TopicPartition> partitions, OffsetSpec spec, IsolationLevel isolation) {
         Map<TopicPartition, Long> offsets = new HashMap<>();
         Fill.get(admin().listOffsets(
-                                partitions.stream().collect(Collectors.toMap(partition -> partition, partition -> spec)),
+                                partitions.stream()
+                                        .collect(Collectors.toMap(partition -> partition, partition -> spec)),
                                 new ListOffsetsOptions(isolation))
                         .all())
                 .forEach((partition, found) -> offsets.put(partition, found.offset()));

@@ -1,8 +1,8 @@
 package io.kagami.it.twin;
 
-import java.util.stream.Stream;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 
 /** Topics on one site, with their logs at one time. */

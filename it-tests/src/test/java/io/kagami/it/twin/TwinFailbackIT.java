@@ -38,7 +38,8 @@ class TwinFailbackIT {
         return twins.recipes().stream()
                 .filter(recipe -> !recipe.isCompacted()
                         && recipe.sizeLimit() == SizeLimit.NONE
-                        && (recipe.clock().step().isZero() || "-1".equals(recipe.configs().get("retention.ms"))))
+                        && (recipe.clock().step().isZero()
+                                || "-1".equals(recipe.configs().get("retention.ms"))))
                 .toList();
     }
 }

@@ -2,15 +2,15 @@ package io.kagami.it.twin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.ArrayDeque;
-import java.util.Deque;
 import io.kagami.it.push.MoveRun;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.FullTier;
 import io.kagami.it.twin.Twins.Problem;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -25,13 +25,15 @@ class TwinMoveIT {
     private static final Set<Ability> ACLS = Set.of(Ability.ACLS);
     private static final Set<Ability> TIERED = Set.of(Ability.TIERED_STORAGE);
 
-    
-
     @Test
     void from2To2WithAclsAndShortRetention() throws IOException {
         try (Site source = new KafkaSite("2-2-source", "2.8.2", 1, ACLS, Map.of());
                 Site target = new KafkaSite(
-                        "2-2-target", "2.8.2", 3, ACLS, Map.of("log.retention.ms", "60000", "log.retention.bytes", "10000"))) {
+                        "2-2-target",
+                        "2.8.2",
+                        3,
+                        ACLS,
+                        Map.of("log.retention.ms", "60000", "log.retention.bytes", "10000"))) {
             move("2-2", source, target);
         }
     }
@@ -57,7 +59,13 @@ class TwinMoveIT {
                         "4.4.0",
                         3,
                         Set.of(),
-                        Map.of("log.cleanup.policy", "compact", "log.cleaner.delete.retention.ms", "1000", "compression.type", "lz4"))) {
+                        Map.of(
+                                "log.cleanup.policy",
+                                "compact",
+                                "log.cleaner.delete.retention.ms",
+                                "1000",
+                                "compression.type",
+                                "lz4"))) {
             move("3-4", source, target);
         }
     }
@@ -66,7 +74,11 @@ class TwinMoveIT {
     void from4To4WithShareGroupsAndAQuota() throws IOException {
         try (Site source = new KafkaSite("4-4-source", "4.4.0", 1, ACLS, Map.of());
                 Site target = new KafkaSite(
-                        "4-4-target", "4.4.0", 3, ACLS, Map.of("message.max.bytes", "500000", "min.insync.replicas", "2"))) {
+                        "4-4-target",
+                        "4.4.0",
+                        3,
+                        ACLS,
+                        Map.of("message.max.bytes", "500000", "min.insync.replicas", "2"))) {
             ClientQuotaEntity everyClient =
                     new ClientQuotaEntity(Collections.singletonMap(ClientQuotaEntity.CLIENT_ID, null));
             Fill.get(target.admin()
@@ -94,7 +106,8 @@ class TwinMoveIT {
         twins.admit(topics -> {
             List<String> options = new ArrayList<>(List.of(Twins.TIMEOUT));
             all.stream().filter(topic -> !topics.contains(topic)).forEach(topic -> options.add("--exclude=" + topic));
-            MoveRun.Report report = move.begin(source.bootstrap(), target.bootstrap(), "all", options.toArray(String[]::new));
+            MoveRun.Report report =
+                    move.begin(source.bootstrap(), target.bootstrap(), "all", options.toArray(String[]::new));
             if (report.json().get("state").equals("REFUSED")) {
                 return problems(report);
             }
@@ -103,7 +116,8 @@ class TwinMoveIT {
         });
         copies.forEach(report -> twins.fail(problems(report)));
         twins.complete(topics -> {
-            finishes.add(move.begin(source.bootstrap(), target.bootstrap(), String.join(",", topics), "--finish", Twins.TIMEOUT));
+            finishes.add(move.begin(
+                    source.bootstrap(), target.bootstrap(), String.join(",", topics), "--finish", Twins.TIMEOUT));
             return problems(finishes.getLast());
         });
         twins.add(new WarningsProbe(copies.peekLast(), finishes.peekLast()));
@@ -115,7 +129,8 @@ class TwinMoveIT {
         List<Problem> problems = ((List<?>) report.json().get("errors"))
                 .stream()
                         .map(error -> (Map<?, ?>) error)
-                        .map(error -> new Problem((String) error.get("topic"), (String) error.get("code"), (String) error.get("text")))
+                        .map(error -> new Problem(
+                                (String) error.get("topic"), (String) error.get("code"), (String) error.get("text")))
                         .toList();
         assertThat(report.exitCode() == 1).as("%s", report).isEqualTo(!problems.isEmpty());
         return problems;

@@ -65,7 +65,10 @@ class TwinUndoIT {
                 .collect(Collectors.partitioningBy(recipe -> recipe.number() % 2 == 0
                         && !recipe.isCompacted()
                         && recipe.clock() != Clock.FUTURE
-                        && !original.logs().get(recipe.topicPartitions().get(0)).records().isEmpty()));
+                        && !original.logs()
+                                .get(recipe.topicPartitions().get(0))
+                                .records()
+                                .isEmpty()));
         Map<String, Map<String, String>> wrong = new HashMap<>();
         original.site().configs(Recipe.names(expiring.get(true))).forEach((topic, config) -> {
             wrong.put(topic, new HashMap<>(Site.overrides(config)));

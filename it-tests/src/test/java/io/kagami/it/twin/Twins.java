@@ -60,7 +60,9 @@ final class Twins {
         this.name = name;
         this.destination = destination;
         String only = System.getProperty("twin.only");
-        recipes = (only == null ? IntStream.range(0, TOPICS) : Stream.of(only.split(",")).mapToInt(Integer::parseInt))
+        recipes = (only == null
+                        ? IntStream.range(0, TOPICS)
+                        : Stream.of(only.split(",")).mapToInt(Integer::parseInt))
                 .mapToObj(number -> Generator.recipe(31 * SEED + name.hashCode(), number, abilities))
                 .filter(recipe -> !recipe.name().matches(System.getProperty("twin.skip", "")))
                 .toList();
@@ -112,14 +114,18 @@ final class Twins {
             if (problems.isEmpty()) {
                 return;
             }
-            Map<String, String> after = state(problems.stream().map(Problem::topic).toList());
+            Map<String, String> after =
+                    state(problems.stream().map(Problem::topic).toList());
             for (Problem problem : problems) {
                 verdict.refused(problem.topic(), problem.code());
                 if (!refusals.isTrue(problem.code(), drop(problem), destination)) {
                     verdict.differs(Kind.FALSE_REFUSAL, problem.topic(), problem.code() + ": " + problem.text());
                 }
                 if (!after.get(problem.topic()).equals(before.get(problem.topic()))) {
-                    verdict.differs(Kind.LATE_REFUSAL, problem.topic(), after.get(problem.topic()) + " instead of " + before.get(problem.topic()));
+                    verdict.differs(
+                            Kind.LATE_REFUSAL,
+                            problem.topic(),
+                            after.get(problem.topic()) + " instead of " + before.get(problem.topic()));
                 }
             }
         }
@@ -146,7 +152,8 @@ final class Twins {
 
     /** Returns whether there were problems. */
     boolean fail(List<Problem> problems) {
-        problems.forEach(problem -> verdict.differs(Kind.FAILED, drop(problem).name(), problem.code() + ": " + problem.text()));
+        problems.forEach(
+                problem -> verdict.differs(Kind.FAILED, drop(problem).name(), problem.code() + ": " + problem.text()));
         return !problems.isEmpty();
     }
 
@@ -168,8 +175,12 @@ final class Twins {
                 .toList();
         Map<String, String> state = new HashMap<>();
         topics.forEach(topic -> state.put(topic, "no topic"));
-        destination.configs(Recipe.names(present)).forEach((topic, config) -> state.put(topic, Site.overrides(config).toString()));
-        present.forEach(recipe -> state.merge(recipe.name(), " up to " + destination.ends(recipe.topicPartitions()), String::concat));
+        destination
+                .configs(Recipe.names(present))
+                .forEach((topic, config) ->
+                        state.put(topic, Site.overrides(config).toString()));
+        present.forEach(recipe ->
+                state.merge(recipe.name(), " up to " + destination.ends(recipe.topicPartitions()), String::concat));
         return state;
     }
 
@@ -191,11 +202,13 @@ final class Twins {
             probes.forEach(probe -> probe.judge(twin, verdict));
         }
         List<String> report = verdict.report(recipes);
-        say("compared " + remaining.size() + " of " + recipes.size() + " topics; refused: " + verdict.refusals() + "; topics that differ: " + report.size());
-        
+        say("compared " + remaining.size() + " of " + recipes.size() + " topics; refused: " + verdict.refusals()
+                + "; topics that differ: " + report.size());
+
         assertThat(report)
                 .withFailMessage(
-                        "%d topics differ. Replay one with -Dseed=%d -Dtwin.only=NUMBER%n%s", report.size(), SEED, String.join("", report))
+                        "%d topics differ. Replay one with -Dseed=%d -Dtwin.only=NUMBER%n%s",
+                        report.size(), SEED, String.join("", report))
                 .isEmpty();
     }
 
@@ -204,7 +217,9 @@ final class Twins {
         Map<String, TopicDescription> described =
                 destination.describe(names().stream().filter(existing::contains).toList());
         for (Recipe recipe : recipes()) {
-            int partitions = existing.contains(recipe.name()) ? described.get(recipe.name()).partitions().size() : 0;
+            int partitions = existing.contains(recipe.name())
+                    ? described.get(recipe.name()).partitions().size()
+                    : 0;
             if (partitions < recipe.partitions()) {
                 verdict.differs(Kind.MISSING, recipe.name(), "the destination has " + partitions + " partitions");
                 remaining.remove(recipe);
@@ -213,6 +228,7 @@ final class Twins {
     }
 
     private void say(String text) {
-        Announce.say("twins " + name + ", seed " + SEED + ", " + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - beganNanos) + " s: " + text);
+        Announce.say("twins " + name + ", seed " + SEED + ", "
+                + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - beganNanos) + " s: " + text);
     }
 }

@@ -1,6 +1,5 @@
 package io.kagami.it.twin;
 
-import org.apache.kafka.clients.admin.OffsetSpec;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.security.TestAcls;
@@ -13,6 +12,7 @@ import java.util.Random;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
@@ -25,15 +25,17 @@ final class Users {
         Parallel.each(Recipe.with(Trait.CONSUMER_GROUP, recipes), recipe -> {
             Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
             positions(site, recipe)
-                    .forEach((partition, offset) ->
-                            offsets.put(partition, new OffsetAndMetadata(offset, leaderEpoch(site, partition), "at " + offset)));
+                    .forEach((partition, offset) -> offsets.put(
+                            partition, new OffsetAndMetadata(offset, leaderEpoch(site, partition), "at " + offset)));
             Eventually.succeeds(
                     Site.PATIENCE,
                     () -> Fill.get(site.admin()
                             .alterConsumerGroupOffsets(recipe.consumerGroup(), offsets)
                             .all()));
         });
-        Parallel.each(Recipe.with(Trait.SHARE_GROUP, recipes), recipe -> addShareGroup(site, recipe.shareGroup(), positions(site, recipe)));
+        Parallel.each(
+                Recipe.with(Trait.SHARE_GROUP, recipes),
+                recipe -> addShareGroup(site, recipe.shareGroup(), positions(site, recipe)));
         deny(site, Recipe.with(Trait.DENY, recipes));
     }
 
@@ -54,10 +56,11 @@ final class Users {
                         List.of(new AlterConfigOp(
                                 new ConfigEntry("share.isolation.level", "read_committed"), AlterConfigOp.OpType.SET))))
                 .all());
-        
+
         Eventually.succeeds(
                 Site.PATIENCE,
-                () -> Fill.get(site.admin().alterShareGroupOffsets(group, offsets).all()));
+                () -> Fill.get(
+                        site.admin().alterShareGroupOffsets(group, offsets).all()));
     }
 
     /** A group has read nothing, all, or any part of a partition. */
@@ -68,13 +71,17 @@ final class Users {
         Map<TopicPartition, Long> positions = new HashMap<>();
         for (TopicPartition partition : recipe.topicPartitions()) {
             double read = Math.max(0, Math.min(1, 1.4 * random.nextDouble() - 0.25));
-            positions.put(partition, starts.get(partition) + Math.round(read * (ends.get(partition) - starts.get(partition))));
+            positions.put(
+                    partition,
+                    starts.get(partition) + Math.round(read * (ends.get(partition) - starts.get(partition))));
         }
         return positions;
     }
 
     private static Optional<Integer> leaderEpoch(Site site, TopicPartition partition) {
-        return Fill.get(site.admin().listOffsets(Map.of(partition, OffsetSpec.latest())).partitionResult(partition))
+        return Fill.get(site.admin()
+                        .listOffsets(Map.of(partition, OffsetSpec.latest()))
+                        .partitionResult(partition))
                 .leaderEpoch();
     }
 

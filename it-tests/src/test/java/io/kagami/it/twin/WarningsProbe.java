@@ -20,7 +20,8 @@ record WarningsProbe(MoveRun.Report plan, MoveRun.Report receipt) implements Pro
             if (twin.logs(recipe).anyMatch(log -> !log.markers().isEmpty())) {
                 requireInBoth("PUSH_HAS_MARKERS", recipe, verdict);
             }
-            if (recipe.clock() == Clock.APPEND && twin.logs(recipe).anyMatch(log -> !log.records().isEmpty())) {
+            if (recipe.clock() == Clock.APPEND
+                    && twin.logs(recipe).anyMatch(log -> !log.records().isEmpty())) {
                 requireInBoth("PUSH_TIMESTAMP_TYPE", recipe, verdict);
             }
             if (recipe.has(Trait.PREPARED)) {
@@ -38,7 +39,8 @@ record WarningsProbe(MoveRun.Report plan, MoveRun.Report receipt) implements Pro
         if (((List<?>) report.json().get("warnings"))
                 .stream()
                         .map(warning -> (Map<?, ?>) warning)
-                        .noneMatch(warning -> code.equals(warning.get("code")) && recipe.name().equals(warning.get("topic")))) {
+                        .noneMatch(warning -> code.equals(warning.get("code"))
+                                && recipe.name().equals(warning.get("topic")))) {
             verdict.differs(Kind.UNANNOUNCED, recipe.name(), "the " + part + " lacks " + code);
         }
     }
