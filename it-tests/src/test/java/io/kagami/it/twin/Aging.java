@@ -1,5 +1,6 @@
 package io.kagami.it.twin;
 
+import org.apache.kafka.clients.admin.Admin;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import java.io.IOException;
@@ -70,9 +71,10 @@ final class Aging {
                                             .isr()
                                             .contains(partition.replicas().get(0)));
                     if (!due.isEmpty()) {
-                        Fill.get(site.admin()
-                                .electLeaders(ElectionType.PREFERRED, due)
-                                .partitions());
+                        // The site's own client would keep asking the former controller, and get an error for each partition.
+                try (Admin admin = Fill.admin(site.bootstrap())) {
+                    Fill.get(admin.electLeaders(ElectionType.PREFERRED, due).partitions());
+                }
                     }
                     return due.isEmpty();
                 });

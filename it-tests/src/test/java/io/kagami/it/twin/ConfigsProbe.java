@@ -30,20 +30,24 @@ final class ConfigsProbe implements Probe {
 
     @Override
     public void judge(Survey twin, Verdict verdict) {
-        twin.site().configs(twin.names()).forEach((topic, actual) -> {
-            Config original = expected.get(topic);
+        Map<String, Config> found = twin.site().configs(twin.names());
+        for (Recipe recipe : twin.recipes()) {
+            Config original = expected.get(recipe.name());
+            Config actual = found.get(recipe.name());
             Set<String> keys = new TreeSet<>(DECISIVE);
             keys.addAll(TWO_LIMITS);
             keys.addAll(Site.overrides(original).keySet());
             keys.addAll(Site.overrides(actual).keySet());
             keys.remove(ONE_LIMIT);
-            keys.stream()
-                    .filter(key -> !Objects.equals(value(original, key), value(actual, key)))
-                    .forEach(key -> verdict.differs(
-                            Kind.CONFIG,
-                            topic,
-                            key + "=" + value(actual, key) + " instead of " + value(original, key)));
-        });
+            for (String key : keys) {
+                String wanted = key.equals("segment.bytes") && recipe.needsLargerSegments(twin.site())
+                        ? Integer.toString(Site.SEGMENT_BYTES_MIN)
+                        : value(original, key);
+                if (!Objects.equals(wanted, value(actual, key))) {
+                    verdict.differs(Kind.CONFIG, recipe.name(), key + "=" + value(actual, key) + " instead of " + wanted);
+                }
+            }
+        }
     }
 
     /** Kafka 3.6 split the limit on timestamps in two. The old one applies where a new one is unknown or unlimited. */

@@ -115,8 +115,11 @@ record Recipe(
         return configs.getOrDefault("cleanup.policy", "").contains("compact");
     }
 
-    boolean hasSmallSegments() {
-        return configs.containsKey("segment.bytes") && Integer.parseInt(configs.get("segment.bytes")) < 1 << 20;
+    /** Whether the site cannot have the topic's {@code segment.bytes}, and must take its minimum. */
+    boolean needsLargerSegments(Site site) {
+        return !site.abilities().contains(Ability.SMALL_SEGMENTS)
+                && configs.containsKey("segment.bytes")
+                && Integer.parseInt(configs.get("segment.bytes")) < Site.SEGMENT_BYTES_MIN;
     }
 
     boolean isTiered() {

@@ -28,8 +28,7 @@ final class Refusals {
                         && original.logs(recipe).anyMatch(log -> log.holes() > 0);
             case "PUSH_UNTIERED" ->
                 recipe.isTiered() && !destination.abilities().contains(Ability.TIERED_STORAGE);
-            case "PUSH_CONFIGS_REFUSED" ->
-                recipe.hasSmallSegments() && !destination.abilities().contains(Ability.SMALL_SEGMENTS);
+            
             default -> false;
         };
     }

@@ -29,6 +29,9 @@ interface Site extends AutoCloseable {
     Duration PATIENCE = Duration.ofMinutes(2);
     Duration DEFAULT_RETENTION = Duration.ofDays(7);
 
+    /** Unless the site has {@link Ability#SMALL_SEGMENTS}. */
+    int SEGMENT_BYTES_MIN = 1 << 20;
+
     /** Retention and the cleaner run often, a follower fetches whole segments, and a share consumer joins at once. */
     Map<String, String> EAGER = Map.ofEntries(
             Map.entry("log.retention.ms", Long.toString(DEFAULT_RETENTION.toMillis())),

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A move names the topics with an allowed difference before and after the copy, and announces the change of a topic that the target had.
+ * A move names the topics with an allowed difference before and after the copy, and announces the configs that change.
  *
  * @param plan of the command that has begun the copy
  * @param receipt of the command that has finished it
@@ -24,7 +24,7 @@ record WarningsProbe(MoveRun.Report plan, MoveRun.Report receipt) implements Pro
                     && twin.logs(recipe).anyMatch(log -> !log.records().isEmpty())) {
                 requireInBoth("PUSH_TIMESTAMP_TYPE", recipe, verdict);
             }
-            if (recipe.has(Trait.PREPARED)) {
+            if (recipe.has(Trait.PREPARED) || recipe.needsLargerSegments(twin.site())) {
                 require(plan, "plan", "PUSH_CONFIG_DIFF", recipe, verdict);
             }
         }
