@@ -1,5 +1,6 @@
 package io.kagami.it.twin;
 
+import io.kagami.it.twin.Recipe.Transactions;
 import io.kagami.it.support.Fill;
 import io.kagami.it.twin.Recipe.SizeLimit;
 import io.kagami.it.twin.Recipe.Start;
@@ -91,7 +92,8 @@ final class Author {
     private Map<String, String> whileWriting(Recipe recipe) {
         Map<String, String> configs = new HashMap<>(recipe.configs());
         configs.keySet().retainAll(WRITING_KEYS);
-        if (recipe.has(Trait.LATE_ROLL_TIME)) {
+        // A segment that begins with a marker has the present time, and no batch of the past could roll it.
+        if (recipe.has(Trait.LATE_ROLL_TIME) || (recipe.isCompacted() && recipe.transactions() != Transactions.NONE)) {
             configs.put("segment.ms", "31536000000");
         }
         configs.putAll(Map.of("cleanup.policy", "delete", "retention.ms", "-1", "max.message.bytes", "2097152"));

@@ -1,6 +1,5 @@
 package io.kagami.it.twin;
 
-import io.kagami.it.twin.Recipe.Gaps;
 import io.kagami.it.twin.Recipe.Trait;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Config;
@@ -24,8 +23,7 @@ final class Refusals {
             case "PUSH_EXCEEDS_RETENTION" -> markersExceedRetention(recipe);
             case "PUSH_NEEDS_CLEANER" ->
                 recipe.configs().containsKey("min.compaction.lag.ms")
-                        && recipe.gaps() != Gaps.NONE
-                        && original.logs(recipe).anyMatch(log -> log.holes() > 0);
+                        && original.logs(recipe).anyMatch(log -> log.holes() > log.markers().size());
             case "PUSH_UNTIERED" ->
                 recipe.isTiered() && !destination.abilities().contains(Ability.TIERED_STORAGE);
             
