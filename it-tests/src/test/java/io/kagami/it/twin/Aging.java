@@ -1,6 +1,5 @@
 package io.kagami.it.twin;
 
-import org.apache.kafka.clients.admin.Admin;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import java.io.IOException;
@@ -11,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
@@ -71,10 +71,12 @@ final class Aging {
                                             .isr()
                                             .contains(partition.replicas().get(0)));
                     if (!due.isEmpty()) {
-                        // The site's own client would keep asking the former controller, and get an error for each partition.
-                try (Admin admin = Fill.admin(site.bootstrap())) {
-                    Fill.get(admin.electLeaders(ElectionType.PREFERRED, due).partitions());
-                }
+                        // The site's own client would keep asking the former controller, and get an error for each
+                        // partition.
+                        try (Admin admin = Fill.admin(site.bootstrap())) {
+                            Fill.get(admin.electLeaders(ElectionType.PREFERRED, due)
+                                    .partitions());
+                        }
                     }
                     return due.isEmpty();
                 });

@@ -1,10 +1,10 @@
 package io.kagami.it.twin;
 
-import io.kagami.it.twin.Recipe.Transactions;
 import io.kagami.it.support.Fill;
 import io.kagami.it.twin.Recipe.SizeLimit;
 import io.kagami.it.twin.Recipe.Start;
 import io.kagami.it.twin.Recipe.Trait;
+import io.kagami.it.twin.Recipe.Transactions;
 import io.kagami.it.twin.Script.Write;
 import java.io.File;
 import java.util.HashMap;

@@ -44,7 +44,8 @@ final class ConfigsProbe implements Probe {
                         ? Integer.toString(Site.SEGMENT_BYTES_MIN)
                         : value(original, key);
                 if (!Objects.equals(wanted, value(actual, key))) {
-                    verdict.differs(Kind.CONFIG, recipe.name(), key + "=" + value(actual, key) + " instead of " + wanted);
+                    verdict.differs(
+                            Kind.CONFIG, recipe.name(), key + "=" + value(actual, key) + " instead of " + wanted);
                 }
             }
         }

@@ -23,10 +23,11 @@ final class Refusals {
             case "PUSH_EXCEEDS_RETENTION" -> markersExceedRetention(recipe);
             case "PUSH_NEEDS_CLEANER" ->
                 recipe.configs().containsKey("min.compaction.lag.ms")
-                        && original.logs(recipe).anyMatch(log -> log.holes() > log.markers().size());
+                        && original.logs(recipe)
+                                .anyMatch(log -> log.holes() > log.markers().size());
             case "PUSH_UNTIERED" ->
                 recipe.isTiered() && !destination.abilities().contains(Ability.TIERED_STORAGE);
-            
+
             default -> false;
         };
     }

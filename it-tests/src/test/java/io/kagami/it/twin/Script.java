@@ -1,12 +1,11 @@
 package io.kagami.it.twin;
 
-import java.nio.ByteBuffer;
-import org.apache.kafka.common.utils.Utils;
 import io.kagami.it.support.Fill;
 import io.kagami.it.twin.Recipe.Gaps;
 import io.kagami.it.twin.Recipe.Start;
 import io.kagami.it.twin.Recipe.Trait;
 import io.kagami.it.twin.Recipe.Transactions;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +17,7 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.utils.Utils;
 
 /** The batches of one partition. In a compacted topic, the cleaner gets the history, and the active segment has the rest. */
 final class Script {
@@ -149,8 +149,7 @@ final class Script {
                 : new Header[0];
         return IntStream.range(0, records)
                 .mapToObj(contents)
-                .map(content -> new SimpleRecord(
-                        timestamp, content.key(), content.value(), headers))
+                .map(content -> new SimpleRecord(timestamp, content.key(), content.value(), headers))
                 .toList();
     }
 
