@@ -96,7 +96,8 @@ final class Script {
     /** The batch that begins the active segment, because it is later than the history. */
     List<Write> roll() {
         baseMs += 10;
-        return List.of(new Write(partition, List.of(batch(1, i -> ordinary(false))), Ending.PLAIN));
+        boolean updates = recipe.has(Trait.UPDATES);
+        return List.of(new Write(partition, List.of(batch(1, i -> ordinary(updates))), Ending.PLAIN));
     }
 
     List<Write> rest() {
