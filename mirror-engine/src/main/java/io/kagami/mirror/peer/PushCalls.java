@@ -129,7 +129,7 @@ public interface PushCalls {
      * @param sizeInBytes of the log on this cluster
      * @param recordBytes the largest record takes at least so many
      */
- record Outlook(Traces traces, boolean gaps, long sizeInBytes, long recordBytes) {}
+    record Outlook(Traces traces, boolean gaps, long sizeInBytes, long recordBytes) {}
 
     /**
      * What a push from this offset would leave on the target. A buffer knows only the start of its source's log. Requires format version 11.

@@ -182,7 +182,8 @@ class MovedRightsTest {
         });
     }
 
-    @Test void theAuthorizersAreComparedBeforeTheFirstWrite() {
+    @Test
+    void theAuthorizersAreComparedBeforeTheFirstWrite() {
         simulate(world -> {
             world.mirrorTopic();
             sync(world, prefixed(AclOperation.WRITE, ALLOW));

@@ -131,10 +131,13 @@ final class HandoverCommand implements Runnable {
         if (open.isEmpty() || !refusals.isEmpty() || operation.isResumed()) {
             return completedFuture(null);
         }
-        TargetAccess access = new TargetAccess(peers, open.stream().map(PushedTopic::name).toList());
+        TargetAccess access =
+                new TargetAccess(peers, open.stream().map(PushedTopic::name).toList());
         // An undo returns the topic to the cluster whose ACLs it had.
         boolean undo = operation.request().selection().permits().contains(Permit.UNDO);
-        return peers.flow().each(open, PushPeers.TOPICS_AT_ONCE, topic -> peers.flow().retry(Math.min(PushPeers.RETRY_MS, operation.request().timeoutMs()), () -> checkConfigs(topic))
+        return peers.flow()
+                .each(open, PushPeers.TOPICS_AT_ONCE, topic -> peers.flow()
+                        .retry(Math.min(PushPeers.RETRY_MS, operation.request().timeoutMs()), () -> checkConfigs(topic))
                         .exceptionally(failure -> {
                             refusals.add(PushResults.refused(
                                     topic.name(),
@@ -149,10 +152,8 @@ final class HandoverCommand implements Runnable {
                 .thenCompose(checked -> refuseUnlessForced(groups::otherTypes))
                 .thenCompose(checked -> refuseUnlessForced(groups::trialCommits))
                 .thenCompose(checked -> refuseUnlessForced(this::compactionGap))
-.thenCompose(checked -> undo ? completedFuture(null) : refuseUnlessForced(access::exposure))
-                .thenCompose(checked -> refusals.isEmpty()
-                        ? access.differences()
-                        : completedFuture(List.<Notice>of()))
+                .thenCompose(checked -> undo ? completedFuture(null) : refuseUnlessForced(access::exposure))
+                .thenCompose(checked -> refusals.isEmpty() ? access.differences() : completedFuture(List.<Notice>of()))
                 .thenAccept(found -> {
                     found.forEach(operation::warn);
                     if (mirror.config().syncs().syncsAcls()

@@ -6,7 +6,6 @@ import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.peer.PartitionLeaders;
-import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.core.TargetConfigs;

@@ -7,6 +7,7 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Optional;
+
 /**
  * What the push of a topic is expected to leave on the target, and why Kafka would harm that.
  *
@@ -36,7 +37,10 @@ record PushOutlook(List<PushCalls.Outlook> partitions) {
 
     /** Names a record from before {@code segment.bytes} was lowered. */
     Optional<Notice> oversize(FinalConfigs last) {
-        long bytes = partitions.stream().mapToLong(PushCalls.Outlook::recordBytes).max().orElse(0);
+        long bytes = partitions.stream()
+                .mapToLong(PushCalls.Outlook::recordBytes)
+                .max()
+                .orElse(0);
         return bytes > last.segmentBytes()
                 ? Optional.of(StatusCode.PUSH_RECORD_TOO_LARGE.of(bytes, last.segmentBytes()))
                 : Optional.empty();

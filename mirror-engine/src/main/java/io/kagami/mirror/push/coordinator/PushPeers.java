@@ -128,7 +128,8 @@ record PushPeers(
                                 : List.<MirrorPartition>of(),
                         PARTITIONS_AT_ONCE,
                         id -> atLeader(
-                                id, leader -> leader.outlook(id, from.applyAsLong(id), retention, compactionLagMs))).thenApply(PushOutlook::new);
+                                id, leader -> leader.outlook(id, from.applyAsLong(id), retention, compactionLagMs)))
+                .thenApply(PushOutlook::new);
     }
 
     /** A push keeps the batches that share groups have yet to consume, so it gives the mirror of a relayed topic some time to find them. */

@@ -69,19 +69,23 @@ final class TargetAccess {
 
     /** Fails with a {@link Halt} if the push would give the topic's records to a reader that this cluster keeps from them. */
     CompletableFuture<Void> requireProtection(String topic) {
-        return exposure(topic).thenAccept(found -> found.ifPresent(cause -> {
-            throw new Halt(cause);
-        }));
+        return exposure(topic)
+                .thenAccept(found -> found.ifPresent(cause -> {
+                    throw new Halt(cause);
+                }));
     }
 
     /** The refusal of the first such topic. The ACLs of either cluster may have changed since its push began. */
     CompletableFuture<Optional<Notice>> exposure() {
-        return peers.flow().each(topics, PushPeers.TOPICS_AT_ONCE, topic -> exposure(topic).thenApply(found -> found.map(cause -> cause.with(Notice.SUBJECTS, topic))))
+        return peers.flow()
+                .each(topics, PushPeers.TOPICS_AT_ONCE, topic -> exposure(topic)
+                        .thenApply(found -> found.map(cause -> cause.with(Notice.SUBJECTS, topic))))
                 .thenApply(all -> all.stream().flatMap(Optional::stream).findFirst());
     }
 
     private CompletableFuture<Optional<Notice>> exposure(String topic) {
-        if (!local.hasAuthorizer() || !peers.mirror().config().syncs().syncsAcls()) { return CompletableFuture.completedFuture(Optional.empty());
+        if (!local.hasAuthorizer() || !peers.mirror().config().syncs().syncsAcls()) {
+            return CompletableFuture.completedFuture(Optional.empty());
         }
         return peers.flow()
                 .retry(PushPeers.RETRY_MS, () -> peers.topics().describe(topic))

@@ -68,10 +68,10 @@ public record FinalConfigs(TargetConfigs original, DestinationConfigs local, boo
     }
 
     public long segmentBytes() {
- return number(SEGMENT_BYTES);
- }
+        return number(SEGMENT_BYTES);
+    }
 
- /** Kafka rejects a larger batch. */
+    /** Kafka rejects a larger batch. */
     public int batchBytesMax() {
         return (int) Math.min(number(MESSAGE_BYTES), number(SEGMENT_BYTES));
     }

@@ -246,7 +246,7 @@ final class PartitionPush {
         PushProgress stored = store.stored();
         boolean same = local.leaderEpoch() == checkedEpoch;
         checkedEpoch = local.leaderEpoch();
- traces = same ? traces : stored.traces();
+        traces = same ? traces : stored.traces();
         long dropped = drops.droppedOffset(local);
         confirmed = Math.max(Math.max(stored.confirmedOffset(), dropped), same ? confirmed : 0);
         compared = Math.max(dropped, same ? compared : stored.verifiedOffset());

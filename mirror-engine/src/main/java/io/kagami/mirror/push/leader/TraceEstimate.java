@@ -50,7 +50,7 @@ final class TraceEstimate {
     static PushCalls.Outlook sample(LeaderLog log, long from, long fillableOffset) {
         Traces sum = Traces.NONE;
         boolean gaps = false;
- long recordBytes = 0;
+        long recordBytes = 0;
         long end = log.lastStableOffset();
         long offset =
                 Math.max(from, Math.max(log.view().startOffset(), log.view().localStartOffset()));
@@ -66,11 +66,11 @@ final class TraceEstimate {
             sum = sum.plus(of(read, offset, read.nextOffset(), 0))
                     .plus(of(read, unfilled, read.nextOffset(), holes.count()).scaled(weight));
             gaps |= gap >= unfilled;
-for (Batches.Batch batch : read.all()) {
-if (batch.visible() && batch.view().magic() >= 2) {
-recordBytes = Math.max(recordBytes, batch.view().sizeInBytes() / Batching.records(batch.view()));
-}
-}
+            for (Batches.Batch batch : read.all()) {
+                if (batch.visible() && batch.view().magic() >= 2) {
+                    recordBytes = Math.max(recordBytes, batch.view().sizeInBytes() / Batching.records(batch.view()));
+                }
+            }
             offset = next;
         }
         return new PushCalls.Outlook(sum, gaps, PushLag.bytesFrom(log, 0), recordBytes);
