@@ -174,6 +174,7 @@ final class Finish {
         copies.onEnded(untouched);
         untouched.forEach(
                 topic -> move.change(topic, before -> before.withLateOffsets(0).in(Stage.COPYING)));
+        move.writeReceipt(List.of());
         move.warn(Finding.failures(move.relay().endPush(untouched, true), untouched));
         drained = null;
         return true;
@@ -256,8 +257,7 @@ final class Finish {
         }
         Map<String, Map<TopicPartition, Long>> found =
                 offsets(GroupReader.read(move.target().wire(), expected::containsKey), topics);
-        // Kafka stores a share group's offset one acknowledgement late, so the handover gives an idle one the end
-        // offset.
+        // Kafka stores a share group's offset one acknowledgement late, so an idle one gets the end offset.
         expected.forEach((name, offsets) -> {
             if (source.watch().groups().groups().get(name).share() && found.containsKey(name)) {
                 found.get(name)

@@ -91,14 +91,7 @@ final class Move implements AutoCloseable {
         }
         Outcome outcome = copy.run(plan);
         if (!outcome.receipts().isEmpty()) {
-            move.directory()
-                    .writeReceipt(move.outcome(
-                                    State.FINISHED,
-                                    state.topicsIn(Stage.FINISHED),
-                                    null,
-                                    Outcome.Users.NONE,
-                                    outcome.errors())
-                            .toJson());
+            move.writeReceipt(outcome.errors());
         }
         return outcome;
     }

@@ -178,6 +178,17 @@ final class MoveContext {
         warn(Finding.failures(relay().pause(fetched), fetched));
     }
 
+    /** It must also follow when a topic is no longer finished. */
+    void writeReceipt(List<Finding> errors) {
+        List<String> topics = state.topicsIn(Stage.FINISHED);
+        if (topics.isEmpty()) {
+            directory.deleteReceipt();
+        } else {
+            directory.writeReceipt(outcome(Outcome.State.FINISHED, topics, null, Outcome.Users.NONE, errors)
+                    .toJson());
+        }
+    }
+
     Outcome outcome(Outcome.State result, List<String> topics, Plan plan, Outcome.Users users, List<Finding> errors) {
         List<String> moved = result == Outcome.State.FINISHED ? topics : finished;
         Map<String, Receipt> all = moved.isEmpty() ? Map.of() : relay().receipts();

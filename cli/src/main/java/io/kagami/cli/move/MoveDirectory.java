@@ -143,8 +143,16 @@ final class MoveDirectory implements AutoCloseable {
 
     /** Deletes the key with which the node has encrypted them. Each command gives them to the node again. */
     void forgetCredentials() {
+        delete(node().resolve(KEY));
+    }
+
+    void deleteReceipt() {
+        delete(path.resolve(RECEIPT));
+    }
+
+    private void delete(Path file) {
         try {
-            Files.deleteIfExists(node().resolve(KEY));
+            Files.deleteIfExists(file);
         } catch (IOException e) {
             throw unusable(path, e);
         }

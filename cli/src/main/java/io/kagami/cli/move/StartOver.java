@@ -45,6 +45,7 @@ record StartOver(MoveContext move) {
                                     + move.target().cluster().servers() + ", and copy again?");
         }
         move.setStage(names, Stage.STARTING_OVER);
+        move.writeReceipt(List.of());
         return List.of();
     }
 

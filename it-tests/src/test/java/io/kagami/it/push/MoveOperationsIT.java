@@ -326,8 +326,9 @@ class MoveOperationsIT {
         assertThat(move.run("--finish", "--force").finished().values("warnings", "code"))
                 .containsExactly("SOURCE_CHANGED");
 
-        move.run("--start-over", "--topics", "late", "--yes", "--finish", "--force")
-                .finished();
+        move.run("--start-over", "--topics", "late", "--yes").caughtUp();
+        assertThat(move.dir().resolve("receipt.json")).doesNotExist();
+        move.run("--finish", "--force").finished();
         assertMoved(from, to, "late");
         Fill.one(to, "late");
         assertThat(move.run("--start-over", "--topics", "late", "--yes").refused())
