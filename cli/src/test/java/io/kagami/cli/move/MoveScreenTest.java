@@ -1,6 +1,7 @@
 package io.kagami.cli.move;
 
 import static io.kagami.cli.move.Samples.log;
+import static io.kagami.cli.move.Samples.receipt;
 import static io.kagami.cli.move.Samples.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -23,9 +24,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
-import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
 /** Keeps the screens of the guide equal to what a terminal gets. {@code -Dkagami.docs.update=true} rewrites them. */
@@ -62,27 +60,6 @@ class MoveScreenTest {
                 List.of(),
                 List.of(),
                 List.of());
-    }
-
-    private static Receipt receipt(String topic, int partitions, long end, String... groups) {
-        return new Receipt(
-                "target",
-                topic,
-                Uuid.ZERO_UUID,
-                1,
-                "new-id",
-                Samples.NOW_MS,
-                true,
-                false,
-                IntStream.range(0, partitions)
-                        .mapToObj(number -> new Receipt.PartitionReceipt(
-                                number, 0, end, 0, end, end, 0, 0, 0, 0, false, List.of(), null, null))
-                        .toList(),
-                Stream.of(groups)
-                        .map(group -> new Receipt.GroupReceipt(group, 0, end, 0, null))
-                        .toList(),
-                List.of(),
-                0);
     }
 
     private static Outcome outcome(State state, List<Receipt> receipts, Finding... errors) {

@@ -1,6 +1,7 @@
 package io.kagami.cli.move;
 
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.Codec;
@@ -11,6 +12,9 @@ import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 
 /** Source topics for tests. */
 final class Samples {
@@ -48,6 +52,27 @@ final class Samples {
                 null,
                 error,
                 List.of(notes));
+    }
+
+    static Receipt receipt(String topic, int partitions, long end, String... groups) {
+        return new Receipt(
+                "target",
+                topic,
+                Uuid.ZERO_UUID,
+                1,
+                "new-id",
+                NOW_MS,
+                true,
+                false,
+                IntStream.range(0, partitions)
+                        .mapToObj(number -> new Receipt.PartitionReceipt(
+                                number, 0, end, 0, end, end, 0, 0, 0, 0, false, List.of(), null, null))
+                        .toList(),
+                Stream.of(groups)
+                        .map(group -> new Receipt.GroupReceipt(group, 0, end, 0, null))
+                        .toList(),
+                List.of(),
+                0);
     }
 
     static LogSample log(long start, long end, int step, long ageMs) {

@@ -4,14 +4,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.move.MoveState.Written;
 import io.kagami.cli.move.TargetCopies.Logs;
+import io.kagami.protocol.ledger.Receipt;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class TargetCopiesTest {
     private static final Uuid COPY = new Uuid(1, 1);
@@ -65,6 +71,32 @@ class TargetCopiesTest {
         assertThat(isOwn(COPY, 11, ended, Relay.Topic.ABSENT)).contains(false);
         assertThat(isOwn(OTHER, 10, ended, Relay.Topic.ABSENT)).contains(false);
         assertThat(isOwn(COPY, 10, RUNNING, Relay.Topic.ABSENT)).contains(false);
+    }
+
+    @Test
+    void aFinishedCopyMustEndWhereItsReceiptSays() {
+        Relay.Topic finished = pushed(PushState.HANDED_OVER, 10, null);
+        Receipt receipt = Samples.receipt("t", 1, 10);
+        assertThat(TargetCopies.isOwn(COPY, List.of(10L), RUNNING, finished, receipt))
+                .contains(true);
+        assertThat(TargetCopies.isOwn(COPY, List.of(11L), RUNNING, finished, receipt))
+                .contains(false);
+        assertThat(TargetCopies.isOwn(COPY, List.of(10L, 1L), RUNNING, finished, receipt))
+                .contains(false);
+        assertThat(isOwn(COPY, 10, RUNNING, finished)).contains(false);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"billing, 10, other, true", "billing, 10, t, false", "billing, 9, other, false", "new, 10, other, false"
+    })
+    void aTopicIsUnreadWhileItsGroupsAreAsTheHandoverLeftThem(
+            String group, long offset, String subscribed, boolean unread) {
+        GroupReader.Group found =
+                new GroupReader.Group(Map.of(new TopicPartition("t", 0), offset), Set.of(subscribed), false);
+        assertThat(Finish.isUnread(
+                        Samples.receipt("t", 1, 10, "billing"),
+                        new GroupReader.Listing(new TreeMap<>(Map.of(group, found)), Set.of())))
+                .isEqualTo(unread);
     }
 
     @Test

@@ -69,6 +69,7 @@ class KeeperPaceTest {
     void aPartitionForWhichACommitWaitsIsLookedForAtOnceAndThenLessOften() {
         node.settle();
         assertThat(node.discoveries).isEmpty();
+        node.fixture.client.putTopic("t", TOPIC_ID, 2, Errors.NONE);
         node.logCommit(2, new PartitionName("t", 1));
         node.run(200);
         assertThat(node.discoveries).hasSize(1);
