@@ -112,11 +112,62 @@ class MovedTopicTest {
             assertThat(batches(world)).noneMatch(RecordBatch::isControlBatch);
             assertThat(world.nextTarget.cleaners.segmentBytesMax(world.next.log(TOPIC, 0)))
                     .isEqualTo(1 << 20);
-            assertThat(closedSegment)
-                    .as("the last closed segment keeps a record")
-                    .containsExactly(3L);
+            assertThat(closedSegment).as("the sweep ends with the gap").containsExactly(2L);
             assertThat(world.next.configs.get(TOPIC)).isEqualTo(world.source.configs.get(TOPIC));
             assertThat(receiptCodes(world)).isEmpty();
+        });
+    }
+
+    private static List<Long> offsets(RelayWorld world) {
+        List<Long> offsets = new ArrayList<>();
+        batches(world).forEach(batch -> batch.forEach(record -> offsets.add(record.offset())));
+        return offsets;
+    }
+
+    /** The longest gap does not fit into one batch with the record before it. */
+    @ParameterizedTest
+    @CsvSource({"1,a,2", "60000,a,60001", "260000,a,260001", "260000,b,260002"})
+    void aSweepTakesNoRecordThatReplacesOneBeforeTheGap(int gap, String key, long sweptOffset) {
+        simulate(Map.of("cleanup.policy", "compact", "segment.bytes", "1048576"), world -> {
+            put(world, "a", 1);
+            world.log(0).appendCompacted(gap, 0, 0);
+            put(world, key, 1);
+            put(world, "c", 1);
+            ok(plan(world));
+
+            move(world);
+
+            assertThat(offsets(world)).containsExactly(0L, gap + 1L, gap + 2L);
+            assertThat(world.nextTarget.cleaners.rolls(world.next.log(TOPIC, 0)))
+                    .as("the padding begins a segment without a record only behind the longest gap")
+                    .isEqualTo(gap < 260_000 ? List.of(sweptOffset) : List.of((long) gap, sweptOffset));
+        });
+    }
+
+    @Test
+    void aLeadingGapSharesItsSegmentWithTheFirstRecord() {
+        simulate(Map.of("cleanup.policy", "compact", "segment.bytes", "1048576"), world -> {
+            world.log(0).appendCompacted(20_000, 0, 0);
+            put(world, "a", 1);
+            put(world, "a", 1);
+            ok(plan(world));
+
+            move(world);
+
+            assertThat(offsets(world)).containsExactly(20_000L, 20_001L);
+            assertThat(world.nextTarget.cleaners.rolls(world.next.log(TOPIC, 0)))
+                    .containsExactly(20_001L);
+        });
+    }
+
+    @Test
+    void aLeadingGapBeforeRecordsThatAreTooYoungIsRefused() {
+        simulate(Map.of("cleanup.policy", "compact", "min.compaction.lag.ms", "3600000"), world -> {
+            world.log(0).appendCompacted(2, 0, 0);
+            put(world, "a", 1);
+            put(world, "b", 1);
+
+            assertThat(refusal(plan(world))).contains(StatusCode.PUSH_NEEDS_CLEANER);
         });
     }
 

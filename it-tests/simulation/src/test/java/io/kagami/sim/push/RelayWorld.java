@@ -95,7 +95,8 @@ final class RelayWorld extends TargetWorld {
     /** Waits until the new cluster ends where the old one does, and compares what consumers get. */
     void awaitRelayed() {
         poll(() -> pushed().stream().anyMatch(row -> row.error() != null)
-                || (ends(next).equals(ends(source)) && pushed().stream().allMatch(row -> row.lag() == 0)));
+                || (ends(next).equals(ends(source))
+                        && pushed().stream().allMatch(row -> row.lag() == 0 && !TargetFillers.areAwaited(row))));
         assertThat(ends(next)).as("%s", pushed()).isEqualTo(ends(source));
         assertThat(pushed()).allMatch(row -> row.error() == null);
         assertIdentical();

@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 
@@ -34,6 +35,7 @@ public final class TargetCleaners {
         long activeOffset;
         long cleanedOffset;
         long segmentBytesMax;
+        final TreeSet<Long> rolls = new TreeSet<>();
 
         /** By broker, the log as it was before the last pass. */
         final Map<Integer, SourceLog> uncleaned = new TreeMap<>();
@@ -64,6 +66,11 @@ public final class TargetCleaners {
         return of(log).segmentBytesMax;
     }
 
+    /** The base offsets of the segments behind the first. The cleaners join none. */
+    public List<Long> rolls(SourceLog log) {
+        return List.copyOf(of(log).rolls);
+    }
+
     void beforeAppend(String topic, SourceLog log, int bytes) {
         of(log).segmentBytesMax = Math.max(
                 of(log).segmentBytesMax,
@@ -77,6 +84,7 @@ public final class TargetCleaners {
                                         .sum()
                         > segmentBytes) {
             of(log).activeOffset = log.end;
+            of(log).rolls.add(log.end);
         }
     }
 

@@ -39,10 +39,10 @@ final class ChunkEncoder {
     /** A partition with many holes is slow, and must not keep the window from the others. */
     private static final int REQUESTS_MAX = 32;
 
-    /** The length, attributes and deltas of the second record of a batch, which has the timestamp of the first. */
-    private static final int PAIRED_OVERHEAD_MAX = 7;
+    /** A padded batch misses its segment's size by less than twice this, which is less than the smallest batch. */
+    private static final int PADDED_SLACK_BYTES = 30;
 
-    private static final int PADDED_BYTES_MIN = 200;
+    private static final int PADDING_ATTEMPTS = 16;
 
     private static final int PROBE_BYTES = 4 << 10;
     private static final long NO_TIMESTAMP = -1;
@@ -112,7 +112,7 @@ final class ChunkEncoder {
     private int mergedFillers;
     private Batching batching;
 
-    /** Of the fillers that have no neighbor in their batch. */
+    /** Of the fillers that have no neighbor in their batch. An older one would roll their segment at the next record. */
     private long fillerTimestamp;
 
     /** The end of the writes, without the records in {@link #merged}. */
@@ -171,7 +171,13 @@ final class ChunkEncoder {
                     TraceEstimate.of(
                             new Batches(List.of(), markers.endOffset()), from, markers.endOffset(), markers.count()));
         }
-        return encode(Batches.read(log, from, readBytes, this::input), from, limits, filling);
+        Batches batches = Batches.read(log, filling.readOffset(from), readBytes, this::input);
+        long next = batches.nextOffset();
+        // The last record before a gap must not be written before the fillers begin, because a padding may need it.
+        return filling.mayBeginAt(next)
+                        && Holes.lastGap(Batches.read(log, next, 1, ByteBuffer::allocate), next, next + 1) >= 0
+                ? new Chunk(List.of(), null, false, Traces.NONE)
+                : encode(batches, from, limits, filling);
     }
 
     Chunk encode(Batches batches, long from, Batching limits, Filling filling) {
@@ -179,14 +185,18 @@ final class ChunkEncoder {
         offset = from;
         requests = 0;
         batching = limits;
-        fillerTimestamp = emptyTimestamp(batches.all());
+        fillerTimestamp = batches.all().stream()
+                .filter(Batches.Batch::visible)
+                .mapToLong(batch -> batch.view().maxTimestamp())
+                .findFirst()
+                .orElse(emptyTimestamp(batches.all()));
         slab = null;
         try {
             Filling.Choice choice = filling.choose(batches, from);
             end = choice.endOffset();
             fills = choice.means() == Filling.Means.FILLERS;
             if (choice.means() == Filling.Means.PADDING) {
-                pad(batches, filling.sealBytes());
+                pad(batches, filling.padding(), filling.sealBytes());
             } else if (choice.means() != Filling.Means.BEGIN) {
                 addAll(batches);
             }
@@ -198,23 +208,45 @@ final class ChunkEncoder {
         return new Chunk(List.copyOf(writes), slab, offset < end, TraceEstimate.of(batches, from, offset, markers));
     }
 
-    private void pad(Batches batches, int sealBytes) {
+    private void pad(Batches batches, Padding padding, int sealBytes) {
         try (Decompression decompression = new Decompression()) {
-            LogCursor next =
-                    new LogCursor(decompression, from -> batches, offset + 1, Math.min(end, batches.nextOffset()));
-            if (next.isRecord() && next.record().contentBytes() + PADDED_BYTES_MIN < sealBytes) {
-                RecordCursor record = next.record();
-                merged.append(
-                        record.timestamp(),
-                        FillerRecords.padded(sealBytes - record.contentBytes() - PAIRED_OVERHEAD_MAX));
-                merged.append(record);
-            } else {
-                merged.append(fillerTimestamp, FillerRecords.padded(sealBytes));
+            long at = padding.recordOffset();
+            LogCursor cursor = at < offset ? null : new LogCursor(decompression, from -> batches, at, at + 1);
+            RecordCursor record = cursor != null && cursor.isRecord() ? cursor.record() : null;
+            int aim = sealBytes - PADDED_SLACK_BYTES;
+            int bytes = 1;
+            ByteBuffer batch = padded(padding, record, bytes, Codec.NONE);
+            // The record keeps this codec, and every client can read gzip.
+            Codec codec = batch.remaining() < aim ? Codec.NONE : Codec.GZIP;
+            batch = codec == Codec.NONE ? batch : padded(padding, record, bytes, codec);
+            for (int attempt = 0; Math.abs(aim - batch.remaining()) > PADDED_SLACK_BYTES; attempt++) {
+                if (attempt == PADDING_ATTEMPTS) {
+                    throw new IllegalStateException("no padding gives a batch of " + sealBytes + " bytes");
+                }
+                bytes = Math.max(1, bytes + aim - batch.remaining());
+                batch = padded(padding, record, bytes, codec);
             }
+            int count = BatchHeader.recordCount(batch, 0);
+            writes.add(new Write(Write.Kind.PADDING, offset, count, copy(batch), count - (record == null ? 0 : 1)));
+            offset += count;
         }
-        int count = merged.count();
-        writes.add(new Write(Write.Kind.PADDING, offset, count, copy(merged.build(Codec.NONE)), 1));
-        offset += count;
+    }
+
+    /** @param record null if the batch has only fillers */
+    private ByteBuffer padded(Padding padding, RecordCursor record, int bytes, Codec codec) {
+        long timestamp = record == null ? fillerTimestamp : record.timestamp();
+        boolean leads = record != null && padding.recordOffset() == offset;
+        if (leads) {
+            merged.append(record);
+        }
+        while (offset + merged.count() < padding.fillerOffset()) {
+            merged.append(timestamp, FillerRecords.CONTENT);
+        }
+        merged.append(timestamp, FillerRecords.padded(bytes));
+        if (record != null && !leads) {
+            merged.append(record);
+        }
+        return merged.build(codec);
     }
 
     private void addAll(Batches batches) {

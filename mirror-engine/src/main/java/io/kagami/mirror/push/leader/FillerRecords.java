@@ -3,35 +3,31 @@ package io.kagami.mirror.push.leader;
 import io.kagami.protocol.records.RecordCursor;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.SplittableRandom;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /** The encoded form of a filler: no key, no value, and the header {@code kagami.filler}. Without a key, it can replace no real record. */
 final class FillerRecords {
     private static final byte[] HEADER = "kagami.filler".getBytes(StandardCharsets.US_ASCII);
 
-    /** Leaves a padded batch below its size, by less than the smallest batch. */
-    private static final int PADDED_OVERHEAD = 100;
-
-    static final ByteBuffer CONTENT = content(0);
+    static final ByteBuffer CONTENT = padded(0);
 
     /** All but the header's value. */
     private static final ByteBuffer PREFIX = CONTENT.slice(0, CONTENT.remaining() - 1);
 
     private FillerRecords() {}
 
-    /** The filler whose batch leaves no room for another in a segment of this size. */
-    static ByteBuffer padded(int segmentBytes) {
-        return content(segmentBytes - PADDED_OVERHEAD);
-    }
-
-    private static ByteBuffer content(int padding) {
+    /** The padding cannot be compressed, and a longer one begins with the shorter. */
+    static ByteBuffer padded(int padding) {
         ByteBuffer content = ByteBuffer.allocate(4 + HEADER.length + ByteUtils.sizeOfVarint(padding) + padding);
         ByteUtils.writeVarint(-1, content);
         ByteUtils.writeVarint(-1, content);
         ByteUtils.writeVarint(1, content);
         ByteUtils.writeVarint(HEADER.length, content);
         ByteUtils.writeVarint(padding, content.put(HEADER));
-        return content.clear();
+        byte[] noise = new byte[padding];
+        new SplittableRandom(0).nextBytes(noise);
+        return content.put(noise).clear();
     }
 
     static boolean isFiller(RecordCursor record) {

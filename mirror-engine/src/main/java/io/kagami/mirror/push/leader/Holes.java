@@ -98,14 +98,42 @@ record Holes(long count, long runs, long gaps, long gapRuns) {
         return new Holes(count + to - expected, runs + (expected < to ? 1 : 0), 0, 0);
     }
 
-    /** The first offset of the range that has a visible record, or -1. */
-    static long firstRecord(Batches batches, long from, long to) {
+    /** A visible record beside a run of holes. */
+    record Neighbor(long offset, int contentBytes) {}
+
+    /** The first visible record of the range, or null. */
+    static Neighbor firstRecord(Batches batches, long from, long to) {
         try (Decompression decompression = new Decompression()) {
             LogCursor cursor = new LogCursor(decompression, offset -> batches, from, to);
             while (cursor.offset() < to && !cursor.isRecord()) {
                 cursor.next();
             }
-            return cursor.offset() < to ? cursor.offset() : -1;
+            return cursor.offset() < to
+                    ? new Neighbor(cursor.offset(), cursor.record().contentBytes())
+                    : null;
         }
+    }
+
+    /** The last visible record of the range, or null. It decompresses no earlier batch. */
+    static Neighbor lastRecord(Batches batches, long from, long to) {
+        Neighbor last = null;
+        for (int index = batches.all().size() - 1; index >= 0 && last == null; index--) {
+            Batches.Batch batch = batches.all().get(index);
+            long end = Math.min(to, batch.view().lastOffset() + 1);
+            // The header of an old format has only the last offset.
+            if (batch.visible()
+                    && from < end
+                    && (batch.view().baseOffset() < to || batch.view().magic() < 2)) {
+                Batches one = new Batches(List.of(batch), end);
+                try (Decompression decompression = new Decompression()) {
+                    for (LogCursor cursor = new LogCursor(decompression, offset -> one, from, end);
+                            cursor.offset() < end;
+                            cursor.next()) {
+                        last = new Neighbor(cursor.offset(), cursor.record().contentBytes());
+                    }
+                }
+            }
+        }
+        return last;
     }
 }

@@ -16,6 +16,7 @@ import io.kagami.mirror.source.TargetReplicas;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.status.StatusCode;
+import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +30,7 @@ import java.util.function.Function;
  * A leader's part of the sweeps of one partition, during one round: what it may write, and the proof that the target's cleaner has removed the
  * fillers and nothing that compaction keeps. Used on the mirror's loop only.
  */
-final class PartitionSweep {
+final class PartitionSweep implements CleanedRange.Target {
     private static final long POLL_MS_MIN = 500;
     private static final long POLL_MS_MAX = 15_000;
 
@@ -84,7 +85,8 @@ final class PartitionSweep {
         this.range = new CleanedRange(
                 context,
                 id,
-                this::isPadded,
+                this,
+                push.target().sealBytes(),
                 context.configs(id.topic(), push).last().compactionLagMs());
     }
 
@@ -103,7 +105,9 @@ final class PartitionSweep {
                 || (push.stage() == Push.Stage.SEALING && store.stored().confirmedOffset() < confirmed);
     }
 
-    void begin() {
+    /** @param offset the first that the writer has not read */
+    void begin(long offset) {
+        range.beginAt(offset);
         next = stored().begun();
     }
 
@@ -121,9 +125,7 @@ final class PartitionSweep {
             return 0;
         }
         return stored().pending()
-                ? Math.min(
-                        log.pushableOffset() - 1,
-                        range.filling(push.target().sealBytes()).limit())
+                ? Math.min(log.pushableOffset() - 1, range.filling().limit())
                 : log.pushableOffset();
     }
 
@@ -138,7 +140,7 @@ final class PartitionSweep {
         if (sealBytes == 0) {
             return now -> markers;
         } else if (stored().pending()) {
-            Filling fillers = range.filling(sealBytes).below(markers.limit());
+            Filling fillers = range.filling().below(markers.limit());
             return now -> fillers;
         }
         FinalConfigs last = context.configs(id.topic(), push).last();
@@ -149,9 +151,8 @@ final class PartitionSweep {
                 : now -> new Filling(
                         markers.limit(),
                         sealBytes,
-                        false,
                         Math.min(markers.limit() - 1, CleanedRange.cleanableOffset(now, lagMs, nowMs)),
-                        false);
+                        null);
     }
 
     /** Starts the next step of the search for the last gap, if one is due. */
@@ -172,9 +173,27 @@ final class PartitionSweep {
     }
 
     /** An earlier round may have padded the last filler, or have left none. */
-    private CompletableFuture<Boolean> isPadded() {
+    @Override
+    public CompletableFuture<Boolean> isPadded() {
         Range unswept = new Range(Math.max(target.startOffset(), stored().sweptOffset()), target.endOffset());
         return digest(unswept).thenApply(digest -> digest.lastFiller() < 0 || digest.padded());
+    }
+
+    @Override
+    public CompletableFuture<Boolean> hasKey(ByteBuffer key, long endOffset) {
+        return context.scans().hasKey(sourceKey(), recordsBelow(endOffset), key, current);
+    }
+
+    private Range recordsBelow(long end) {
+        return new Range(
+                Math.min(
+                        end,
+                        Math.max(target.startOffset(), store.stored().origin().fillOffset())),
+                end);
+    }
+
+    private SourceKey sourceKey() {
+        return new SourceKey(id.topic(), push.target().topicId(), id.partition());
     }
 
     /** The end of the offsets that are known to come. */
@@ -250,11 +269,7 @@ final class PartitionSweep {
     }
 
     private CompletableFuture<Fillers> measure(long end) {
-        Range records = new Range(
-                Math.min(
-                        end,
-                        Math.max(target.startOffset(), store.stored().origin().fillOffset())),
-                end);
+        Range records = recordsBelow(end);
         return digest(records).thenApply(digest -> {
             boolean pending = stored().pending();
             // A cleaner works in the order of the offsets. If the leader's has run, it is unknown where the followers'
@@ -321,8 +336,7 @@ final class PartitionSweep {
     /** The tombstones from before the push, and those that an earlier sweep has seen, have begun to expire. */
     private CompletableFuture<TargetScans.Digest> digest(Range range) {
         long tombstoneOffset = Math.max(store.stored().origin().startOffset(), stored().sweptOffset());
-        SourceKey key = new SourceKey(id.topic(), push.target().topicId(), id.partition());
-        return context.scans().digest(key, range, tombstoneOffset, current);
+        return context.scans().digest(sourceKey(), range, tombstoneOffset, current);
     }
 
     /** The broker whose cleaner the partition waits for, or null. */

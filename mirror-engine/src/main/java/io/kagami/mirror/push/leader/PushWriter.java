@@ -233,7 +233,7 @@ final class PushWriter {
         reading = null;
         if (chunk.writes().isEmpty()) {
             context.window().release(chunk);
-            sweep.begin();
+            sweep.begin(readOffset);
             owner.checkpoint();
             return;
         }

@@ -9,6 +9,7 @@ import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.source.TargetReplicas;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.RecordCursor;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -66,6 +67,17 @@ final class TargetScans {
                             .thenApply(end -> keys.endPass()))
                     .thenApply(complete -> new Digest(keys.value(), lastFiller.get(), padded.get()));
         });
+    }
+
+    /** Whether the leader's log has a record with this key in the range. */
+    CompletableFuture<Boolean> hasKey(SourceKey key, Range range, ByteBuffer recordKey, BooleanSupplier wanted) {
+        AtomicBoolean found = new AtomicBoolean();
+        Consumer<RecordCursor> each = record -> {
+            if (recordKey.equals(record.key())) {
+                found.set(true);
+            }
+        };
+        return digests.run(() -> pass(key, range, each, wanted)).thenApply(end -> found.get());
     }
 
     private CompletableFuture<Long> pass(

@@ -19,7 +19,7 @@ record Write(Kind kind, long offset, long count, ByteBuffer batch, int fillers) 
         RECORDS,
         /** Empty records below the log start offset, which are deleted afterwards. */
         LEADING,
-        /** A batch of the size of a segment, with one filler; see {@link Filling}. */
+        /** A batch of the size of a segment, with the last filler; see {@link Padding}. */
         PADDING,
         MARKERS,
         /** Markers for offsets that this cluster has deleted. */

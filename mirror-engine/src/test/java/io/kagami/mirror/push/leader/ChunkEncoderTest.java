@@ -91,14 +91,20 @@ class ChunkEncoderTest {
             }
             Batches log = Batches.of(bytes.flip(), next -> aborted, end);
             long lastHole = Holes.last(log, 0, end);
-            Filling filling = new Filling(lastHole + 1, sealBytes, true, lastHole, seed % 2 == 0);
+            Holes.Neighbor before = Holes.lastRecord(log, 0, lastHole);
+            assertThat(before.offset()).isEqualTo(visible.lowerKey(lastHole));
+            Padding padding =
+                    seed % 3 == 0 && Padding.fits(lastHole - before.offset(), before.contentBytes(), sealBytes)
+                            ? new Padding(before.offset(), lastHole, before.offset())
+                            : new Padding(lastHole, lastHole, seed % 2 == 0 && lastHole + 1 < end ? lastHole + 1 : -1);
+            Filling filling = new Filling(lastHole + 1, sealBytes, 0, padding);
             Map<Long, SimpleRecord> target = new TreeMap<>();
             long offset = 0;
             long afterFiller = sealBytes;
             while (offset <= lastHole) {
                 long from = offset;
                 List<Batches.Batch> read = log.all().stream()
-                        .filter(batch -> batch.view().lastOffset() >= from)
+                        .filter(batch -> batch.view().lastOffset() >= filling.readOffset(from))
                         .limit(random.nextInt(1, 12))
                         .toList();
                 for (Write write : encoder.encode(
@@ -119,16 +125,40 @@ class ChunkEncoderTest {
                                     && record.headers()[0].key().equals("kagami.filler")
                                     && record.key() == null);
                 }
-                assertThat(offset)
-                        .as("seed %d", seed)
-                        .isGreaterThan(from)
-                        .isLessThanOrEqualTo(lastHole + (filling.paired() ? 2 : 1));
+                assertThat(offset).as("seed %d", seed).isGreaterThan(from).isLessThanOrEqualTo(padding.endOffset());
             }
 
             assertThat(target).as("seed %d", seed).isEqualTo(visible.headMap(offset));
             assertThat(afterFiller + DefaultRecordBatch.RECORD_BATCH_OVERHEAD)
                     .as("seed %d", seed)
                     .isGreaterThan(sealBytes);
+        }
+    }
+
+    @Test
+    void aPaddingFillsItsSegmentWithAnyGapAndRecordThatFit() {
+        Random random = new Random(1);
+        for (int round = 0; round < 60; round++) {
+            int sealBytes = 1024 << (round % 11);
+            byte[] value = new byte[random.nextInt(sealBytes / 2)];
+            random.nextBytes(value);
+            int fillers = sealBytes / 4;
+            while (!Padding.fits(fillers, value.length + 8, sealBytes)) {
+                fillers--;
+            }
+            fillers = round % 2 == 0 ? fillers : 1 + random.nextInt(fillers);
+            SimpleRecord record = new SimpleRecord(7, new byte[1], value);
+            Batches log = Batches.of(
+                    MemoryRecords.withRecords(Compression.NONE, record).buffer(), next -> List.of(), 1);
+            Filling filling = new Filling(fillers + 1, sealBytes, 0, new Padding(0, fillers, 0));
+            Map<Long, SimpleRecord> target = new TreeMap<>();
+
+            Write write = encoder.encode(log, 0, upTo(20_000), filling).writes().get(0);
+
+            assertThat(write.sizeInBytes())
+                    .isBetween(sealBytes + 1 - DefaultRecordBatch.RECORD_BATCH_OVERHEAD, sealBytes);
+            assertThat(append(write, target)).isEqualTo(fillers + 1);
+            assertThat(target.get(0L)).isEqualTo(record);
         }
     }
 
