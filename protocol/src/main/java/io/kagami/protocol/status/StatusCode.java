@@ -1203,6 +1203,9 @@ public enum StatusCode {
     UNDO_LACKS_SETTINGS(
             DIFFERS,
             "Kagami does not know the old topic's replication factor or excluded configs, such as unclean.leader.election.enable; check them on the source afterwards"),
+    UNDO_PLACEHOLDERS(
+            DIFFERS,
+            "also stop the consumers that use assign(); the undo cannot see them, and they would get the empty records that it writes and removes again"),
     UNDO_MARKERS(
             DIFFERS,
             "the topic gets transaction markers, which kafka-python 2.0.2 delivers as records, and on which @platformatic/kafka 1.35.0 can crash"),
@@ -1377,6 +1380,10 @@ public enum StatusCode {
             DIFFERS,
             "with the markers for its holes, partition {partition} takes about {bytes} bytes on the target, so retention.bytes={limit} would delete records;"
                     + " raise it on this cluster, export the topic instead, or add --accept-config"),
+    PUSH_EXCEEDS_SEGMENT(
+            DIFFERS,
+            "the markers for the holes of partition {partition} overfill a segment of {limit} bytes, so the target could compact updates that consumers"
+                    + " have yet to get, or fail to rebuild a replica; raise the topic's segment.bytes above {bytes}, and copy it anew if the target has a part of it"),
     PUSH_MORE_PARTITIONS(
             DIFFERS,
             "the topic has {target} partitions on the target and {partitions} on this cluster; end a running push with --off, and add the missing ones on this cluster"),

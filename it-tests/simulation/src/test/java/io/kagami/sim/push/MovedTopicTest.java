@@ -40,7 +40,11 @@ class MovedTopicTest {
             Map.of("remote.storage.enable", "false", "local.retention.ms", "-2", "local.retention.bytes", "-2");
 
     private static void simulate(Map<String, String> configs, Consumer<RelayWorld> scenario) {
-        RelayWorld.simulate(1, Map.of("mirror.buffer.bytes", "400000"), world -> {
+        simulate(400_000, configs, scenario);
+    }
+
+    private static void simulate(int bufferBytes, Map<String, String> configs, Consumer<RelayWorld> scenario) {
+        RelayWorld.simulate(1, Map.of("mirror.buffer.bytes", Integer.toString(bufferBytes)), world -> {
             world.mirror.configs.put("fetch.response.max.bytes", "50000");
             world.source.holes = 0;
             world.source.configs.put(TOPIC, new TreeMap<>(configs));
@@ -238,8 +242,12 @@ class MovedTopicTest {
     }
 
     private static void abortSmallRecords(RelayWorld world) {
+        abortSmallRecords(world, 100);
+    }
+
+    private static void abortSmallRecords(RelayWorld world, int count) {
         SourceLog log = world.log(0);
-        SimpleRecord[] records = new SimpleRecord[100];
+        SimpleRecord[] records = new SimpleRecord[count];
         Arrays.fill(records, new SimpleRecord(world.source.env.wallMs(), null, new byte[0]));
         log.appendTransactional(900);
         log.put(MemoryRecords.withTransactionalRecords(
@@ -273,6 +281,45 @@ class MovedTopicTest {
             ok(world.from.drain(TOPIC, COMMAND_MS));
 
             assertThat(refusal(world.to.handOver(TOPIC, COMMAND_MS))).contains(StatusCode.PUSH_EXCEEDS_RETENTION);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "compact,1048576,14000,true",
+        "compact,1048576,12000,false",
+        "compact,2097152,14000,false",
+        "delete,1048576,14000,false"
+    })
+    void markersThatOverfillACompactedSegmentAreRefused(String policy, String bytes, int aborted, boolean refused) {
+        simulate(4_000_000, Map.of("cleanup.policy", policy, "segment.bytes", bytes), world -> {
+            put(world, "a", 1);
+            put(world, "a", 1);
+            abortSmallRecords(world, aborted);
+            MirrorResponse plan = plan(world);
+
+            if (refused) {
+                assertThat(refusal(plan)).contains(StatusCode.PUSH_EXCEEDS_SEGMENT);
+                assertThat(refusal(world.to.push(TOPIC))).contains(StatusCode.PUSH_EXCEEDS_SEGMENT);
+                assertThat(world.next.topics).isEmpty();
+            } else {
+                ok(plan);
+            }
+        });
+    }
+
+    @Test
+    void laterMarkersThatOverfillASegmentAreRefusedByTheHandover() {
+        simulate(Map.of("cleanup.policy", "compact", "segment.bytes", "1048576"), world -> {
+            put(world, "a", 1_000_000);
+            ok(plan(world));
+            ok(world.to.push(TOPIC));
+            world.awaitRelayed();
+            abortSmallRecords(world, 700);
+            world.awaitRelayed();
+            ok(world.from.drain(TOPIC, COMMAND_MS));
+
+            assertThat(refusal(world.to.handOver(TOPIC, COMMAND_MS))).contains(StatusCode.PUSH_EXCEEDS_SEGMENT);
         });
     }
 

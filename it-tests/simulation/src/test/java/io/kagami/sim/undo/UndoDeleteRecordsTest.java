@@ -15,7 +15,10 @@ import io.kagami.protocol.status.KeptItem;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.undo.UndoWorld.Snapshot;
 import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The undo of a DeleteRecords that the salvage files or the point cover only in part. */
 class UndoDeleteRecordsTest {
@@ -70,6 +73,28 @@ class UndoDeleteRecordsTest {
             world.source.groups.commit(GROUP, TOPIC, 0, world.log(0).end, -1);
             deleteRecords(world, 0);
             assertThat(refusal(world.undo())).containsExactly(StatusCode.UNDO_NOTHING);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"delete,0,0,false", "delete,1,0,true", "compact,0,0,false", "compact,0,3,true", "delete,0,3,false"})
+    void thePreviewNamesATopicThatGetsEmptyRecords(String policy, int start, int gap, boolean named) {
+        UndoWorld.simulate(1, world -> {
+            world.target.cleaners.enable(true);
+            world.source.create(TOPIC, 1);
+            world.source.configs.put(TOPIC, new TreeMap<>(Map.of("cleanup.policy", policy)));
+            world.log(0).appendCompacted(start, 0, 0);
+            world.log(0).trim(start);
+            world.write(0, 2);
+            world.log(0).appendCompacted(gap, 0, 0);
+            world.write(0, 2);
+            world.mirror.startMirror();
+            world.mirror.run(SYNCS_MS);
+            world.source.delete(TOPIC);
+            world.mirror.run(SYNCS_MS);
+
+            assertThat(codes(ok(world.undo(null, Permit.DRY_RUN))).contains(StatusCode.UNDO_PLACEHOLDERS))
+                    .isEqualTo(named);
         });
     }
 

@@ -6,9 +6,9 @@ import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.operation.Operation;
 import io.kagami.mirror.peer.PartitionLeaders;
-import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.core.FinalConfigs;
 import io.kagami.mirror.push.core.TargetConfigs;
 import io.kagami.mirror.push.core.Traces;
 import io.kagami.mirror.source.SourceSizes;
@@ -81,22 +81,34 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
                 failure -> Optional.of(StatusCode.ACCEPT_NOT_COUNTED.of(Texts.reason(failure))));
     }
 
-    /** Fails if its markers take a partition above its size limit on the target. */
+    /** Fails if its markers take a partition above its size limit on the target, or overfill a segment. */
     CompletableFuture<Void> checkSizes() {
-        OptionalLong limit = peers.configs(topic).last().sizeLimit();
+        FinalConfigs last = peers.configs(topic).last();
+        OptionalLong limit = last.sizeLimit();
         List<MirrorPartition> inflated = limit.isEmpty() || isAccepted()
                 ? List.of()
                 : topic.partitions().stream()
                         .filter(id -> traces(id).inflate(limit.getAsLong()) || hasUncountedMarkers())
                         .toList();
-        if (inflated.isEmpty()) {
+        // A buffer's plan has seen only the start of each log.
+        List<MirrorPartition> crowded = topic.partitions().stream()
+                .filter(id -> peers.mirror().isBuffer()
+                        && topic.push().target().sealBytes() > 0
+                        && last.isCompacted()
+                        && traces(id).inflate(last.segmentBytes()))
+                .toList();
+        if (inflated.isEmpty() && crowded.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
         return SourceSizes.ofPartitions(peers.client().cluster(), topic.name()).thenAccept(sizes -> {
-            for (MirrorPartition id : inflated) {
+            for (MirrorPartition id : topic.partitions()) {
                 long bytes = sizes.getOrDefault(new TopicPartition(id.topic(), id.partition()), 0L);
-                if (bytes > limit.getAsLong()) {
+                if (inflated.contains(id) && bytes > limit.getAsLong()) {
                     throw new Halt(StatusCode.PUSH_EXCEEDS_RETENTION.of(id.partition(), bytes, limit.getAsLong()));
+                } else if (crowded.contains(id)) {
+                    traces(id).overflow(id.partition(), bytes, last).ifPresent(cause -> {
+                        throw new Halt(cause);
+                    });
                 }
             }
         });

@@ -7,6 +7,7 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Optional;
+
 /**
  * What the push of a topic is expected to leave on the target, and why Kafka would harm that.
  *
@@ -34,9 +35,22 @@ record PushOutlook(List<PushCalls.Outlook> partitions) {
         return Optional.empty();
     }
 
+    /** Names the first partition whose markers would overfill a segment. */
+    Optional<Notice> overflow(FinalConfigs last) {
+        Optional<Notice> found = Optional.empty();
+        for (int number = 0; number < partitions.size() && found.isEmpty(); number++) {
+            Traces traces = partitions.get(number).traces();
+            found = traces.overflow(number, partitions.get(number).sizeInBytes() + traces.surplusBytes(), last);
+        }
+        return found;
+    }
+
     /** Names a record from before {@code segment.bytes} was lowered. */
     Optional<Notice> oversize(FinalConfigs last) {
-        long bytes = partitions.stream().mapToLong(PushCalls.Outlook::recordBytes).max().orElse(0);
+        long bytes = partitions.stream()
+                .mapToLong(PushCalls.Outlook::recordBytes)
+                .max()
+                .orElse(0);
         return bytes > last.segmentBytes()
                 ? Optional.of(StatusCode.PUSH_RECORD_TOO_LARGE.of(bytes, last.segmentBytes()))
                 : Optional.empty();

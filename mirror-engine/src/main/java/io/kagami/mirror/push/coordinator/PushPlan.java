@@ -574,8 +574,10 @@ final class PushPlan {
                     if (outlook.hasUnfilledGaps() && needsFillers(last)) {
                         refusals.add(StatusCode.PUSH_NEEDS_CLEANER.of(
                                 noFillers == null
-                                        ? "the records before them are younger than min.compaction.lag.ms"
+                                        ? "the records beside them are younger than min.compaction.lag.ms"
                                         : noFillers.reason()));
+                    } else if (!TargetCleaner.KAGAMI.equals(noFillers)) {
+                        outlook.overflow(last).ifPresent(refusals::add);
                     }
                     return trial().run(configs());
                 })

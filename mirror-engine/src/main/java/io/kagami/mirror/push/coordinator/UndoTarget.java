@@ -125,7 +125,9 @@ public final class UndoTarget {
                 .thenCompose(noFillers -> peers.outlook(
                                 local, id -> 0, retention, noFillers.isEmpty() ? last.compactionLagMs() : -1)
                         .thenCompose(outlook -> {
-                            refuse(outlook.excess(last).or(() -> outlook.oversize(last)));
+                            refuse(outlook.excess(last)
+                                    .or(() -> outlook.oversize(last))
+                                    .or(() -> outlook.overflow(last)));
                             return trial.run((noFillers.isEmpty() ? sweeping : new PushConfigs(last, 0))
                                     .after(outlook.traces()));
                         })

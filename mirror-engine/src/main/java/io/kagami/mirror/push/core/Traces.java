@@ -4,6 +4,7 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -24,6 +25,9 @@ public record Traces(boolean continued, boolean marked, boolean transactions, bo
     /** Kafka keeps up to a segment more than its limit, so it is no more exact itself. */
     private static final int TOLERATED_DIVISOR = 100;
 
+    /** Kafka's default limit of a follower's fetch response. A follower refuses a fetch above {@code segment.bytes}. */
+    private static final long FETCH_BYTES_MAX = 10 << 20;
+
     private static final int PARTITIONS_NAMED = 20;
 
     public Traces plus(Traces other) {
@@ -43,9 +47,24 @@ public record Traces(boolean continued, boolean marked, boolean transactions, bo
         return new Traces(continued, marked, transactions, appendTimes, Math.round(surplusBytes * factor));
     }
 
-    /** Whether the markers take a part of this {@code retention.bytes} that the source has for records. */
+    /** Whether the markers take a part of this limit that the source has for records. */
     public boolean inflate(long limit) {
         return surplusBytes > limit / TOLERATED_DIVISOR;
+    }
+
+    /**
+     * Names a compacted partition whose markers roll a segment that its records would not, which gives the cleaner their updates. Also one with so small
+     * segments that a follower fetches a whole one, because the cleaner makes each marker larger, and a full segment too large.
+     *
+     * @param bytes the partition's size on the target
+     */
+    public Optional<Notice> overflow(int partition, long bytes, FinalConfigs last) {
+        long limit = last.segmentBytes();
+        boolean rolls = bytes - surplusBytes <= limit;
+        return last.isCompacted() && inflate(limit) && bytes > limit && (rolls || limit < FETCH_BYTES_MAX)
+                ? Optional.of(StatusCode.PUSH_EXCEEDS_SEGMENT.of(
+                        partition, limit, rolls || bytes < FETCH_BYTES_MAX ? bytes : FETCH_BYTES_MAX))
+                : Optional.empty();
     }
 
     /** The differences that no push can avoid, given the traces of each partition. */

@@ -38,6 +38,9 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
     /** Beyond it, the offsets of salvage files count as records. */
     private static final long FILE_BYTES_MAX = 64 << 20;
 
+    /** Up to this size, one sample of the cost is the whole log. */
+    private static final long WHOLLY_READ_BYTES = 256 << 10;
+
     private static final Map<String, String> KEEP_ALL = Map.of(
             "cleanup.policy", "delete", "retention.ms", "-1", "retention.bytes", "-1", "min.compaction.lag.ms", "0");
 
@@ -72,6 +75,9 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
                     notices.add(StatusCode.UNDO_APPLICATIONS
                             .of()
                             .with("groups", groups.isEmpty() ? null : Texts.named(groups.keySet(), Printable::of)));
+                    if (leading(cost) > 0 || mayFill(cost)) {
+                        notices.add(StatusCode.UNDO_PLACEHOLDERS.of());
+                    }
                     notices.addAll(effects());
                     notices.addAll(costs(cost));
                     return notices;
@@ -128,13 +134,23 @@ record UndoPreview(UndoContext context, TopicReview review, UndoPlan plan) {
     }
 
     /** @param present that of the logs before they are rewritten, which moves their starts */
-    private List<Notice> costs(PushCost present) {
-        long leading = context.target().keepsHistory(topic(), review.source())
+    private long leading(PushCost present) {
+        return context.target().keepsHistory(topic(), review.source())
                 ? present.leading()
                 : review.offsetTargets(plan).startOffsets().stream()
                         .mapToLong(Long::longValue)
                         .sum();
-        List<Notice> notices = new ArrayList<>(present.withLeading(leading).delays());
+    }
+
+    /** The cost has not seen the gaps between its samples, or those that a rewrite brings back. */
+    private boolean mayFill(PushCost present) {
+        boolean unread = present.bytes() > WHOLLY_READ_BYTES || !plan.rewrites().isEmpty();
+        return present.fillers() > 0 || (unread && context.mirror().compacted(topic().name()));
+    }
+
+    private List<Notice> costs(PushCost present) {
+        List<Notice> notices =
+                new ArrayList<>(present.withLeading(leading(present)).delays());
         // The stop ends each log with a marker.
         notices.add(StatusCode.UNDO_MARKERS.of());
         return notices;

@@ -62,6 +62,7 @@ final class UndoRun {
             StatusCode.UNDO_RECREATES,
             StatusCode.UNDO_APPENDS,
             StatusCode.UNDO_MARKERS,
+            StatusCode.UNDO_PLACEHOLDERS,
             StatusCode.PUSH_ADVANCES,
             StatusCode.PUSH_FILLERS,
             StatusCode.PUSH_HOLES);
