@@ -40,7 +40,11 @@ class MovedTopicTest {
             Map.of("remote.storage.enable", "false", "local.retention.ms", "-2", "local.retention.bytes", "-2");
 
     private static void simulate(Map<String, String> configs, Consumer<RelayWorld> scenario) {
-        RelayWorld.simulate(1, Map.of("mirror.buffer.bytes", "400000"), world -> {
+        simulate(400_000, configs, scenario);
+    }
+
+    private static void simulate(int bufferBytes, Map<String, String> configs, Consumer<RelayWorld> scenario) {
+        RelayWorld.simulate(1, Map.of("mirror.buffer.bytes", Integer.toString(bufferBytes)), world -> {
             world.mirror.configs.put("fetch.response.max.bytes", "50000");
             world.source.holes = 0;
             world.source.configs.put(TOPIC, new TreeMap<>(configs));
@@ -112,11 +116,62 @@ class MovedTopicTest {
             assertThat(batches(world)).noneMatch(RecordBatch::isControlBatch);
             assertThat(world.nextTarget.cleaners.segmentBytesMax(world.next.log(TOPIC, 0)))
                     .isEqualTo(1 << 20);
-            assertThat(closedSegment)
-                    .as("the last closed segment keeps a record")
-                    .containsExactly(3L);
+            assertThat(closedSegment).as("the sweep ends with the gap").containsExactly(2L);
             assertThat(world.next.configs.get(TOPIC)).isEqualTo(world.source.configs.get(TOPIC));
             assertThat(receiptCodes(world)).isEmpty();
+        });
+    }
+
+    private static List<Long> offsets(RelayWorld world) {
+        List<Long> offsets = new ArrayList<>();
+        batches(world).forEach(batch -> batch.forEach(record -> offsets.add(record.offset())));
+        return offsets;
+    }
+
+    /** The longest gap does not fit into one batch with the record before it. */
+    @ParameterizedTest
+    @CsvSource({"1,a,2", "60000,a,60001", "260000,a,260001", "260000,b,260002"})
+    void aSweepTakesNoRecordThatReplacesOneBeforeTheGap(int gap, String key, long sweptOffset) {
+        simulate(Map.of("cleanup.policy", "compact", "segment.bytes", "1048576"), world -> {
+            put(world, "a", 1);
+            world.log(0).appendCompacted(gap, 0, 0);
+            put(world, key, 1);
+            put(world, "c", 1);
+            ok(plan(world));
+
+            move(world);
+
+            assertThat(offsets(world)).containsExactly(0L, gap + 1L, gap + 2L);
+            assertThat(world.nextTarget.cleaners.rolls(world.next.log(TOPIC, 0)))
+                    .as("the padding begins a segment without a record only behind the longest gap")
+                    .isEqualTo(gap < 260_000 ? List.of(sweptOffset) : List.of((long) gap, sweptOffset));
+        });
+    }
+
+    @Test
+    void aLeadingGapSharesItsSegmentWithTheFirstRecord() {
+        simulate(Map.of("cleanup.policy", "compact", "segment.bytes", "1048576"), world -> {
+            world.log(0).appendCompacted(20_000, 0, 0);
+            put(world, "a", 1);
+            put(world, "a", 1);
+            ok(plan(world));
+
+            move(world);
+
+            assertThat(offsets(world)).containsExactly(20_000L, 20_001L);
+            assertThat(world.nextTarget.cleaners.rolls(world.next.log(TOPIC, 0)))
+                    .containsExactly(20_001L);
+        });
+    }
+
+    @Test
+    void aLeadingGapBeforeRecordsThatAreTooYoungIsRefused() {
+        simulate(Map.of("cleanup.policy", "compact", "min.compaction.lag.ms", "3600000"), world -> {
+            world.log(0).appendCompacted(2, 0, 0);
+            put(world, "a", 1);
+            put(world, "b", 1);
+
+            assertThat(refusal(plan(world))).contains(StatusCode.PUSH_NEEDS_CLEANER);
         });
     }
 
@@ -187,8 +242,12 @@ class MovedTopicTest {
     }
 
     private static void abortSmallRecords(RelayWorld world) {
+        abortSmallRecords(world, 100);
+    }
+
+    private static void abortSmallRecords(RelayWorld world, int count) {
         SourceLog log = world.log(0);
-        SimpleRecord[] records = new SimpleRecord[100];
+        SimpleRecord[] records = new SimpleRecord[count];
         Arrays.fill(records, new SimpleRecord(world.source.env.wallMs(), null, new byte[0]));
         log.appendTransactional(900);
         log.put(MemoryRecords.withTransactionalRecords(
@@ -222,6 +281,45 @@ class MovedTopicTest {
             ok(world.from.drain(TOPIC, COMMAND_MS));
 
             assertThat(refusal(world.to.handOver(TOPIC, COMMAND_MS))).contains(StatusCode.PUSH_EXCEEDS_RETENTION);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "compact,1048576,14000,true",
+        "compact,1048576,12000,false",
+        "compact,2097152,14000,false",
+        "delete,1048576,14000,false"
+    })
+    void markersThatOverfillACompactedSegmentAreRefused(String policy, String bytes, int aborted, boolean refused) {
+        simulate(4_000_000, Map.of("cleanup.policy", policy, "segment.bytes", bytes), world -> {
+            put(world, "a", 1);
+            put(world, "a", 1);
+            abortSmallRecords(world, aborted);
+            MirrorResponse plan = plan(world);
+
+            if (refused) {
+                assertThat(refusal(plan)).contains(StatusCode.PUSH_EXCEEDS_SEGMENT);
+                assertThat(refusal(world.to.push(TOPIC))).contains(StatusCode.PUSH_EXCEEDS_SEGMENT);
+                assertThat(world.next.topics).isEmpty();
+            } else {
+                ok(plan);
+            }
+        });
+    }
+
+    @Test
+    void laterMarkersThatOverfillASegmentAreRefusedByTheHandover() {
+        simulate(Map.of("cleanup.policy", "compact", "segment.bytes", "1048576"), world -> {
+            put(world, "a", 1_000_000);
+            ok(plan(world));
+            ok(world.to.push(TOPIC));
+            world.awaitRelayed();
+            abortSmallRecords(world, 700);
+            world.awaitRelayed();
+            ok(world.from.drain(TOPIC, COMMAND_MS));
+
+            assertThat(refusal(world.to.handOver(TOPIC, COMMAND_MS))).contains(StatusCode.PUSH_EXCEEDS_SEGMENT);
         });
     }
 

@@ -35,6 +35,16 @@ record PushOutlook(List<PushCalls.Outlook> partitions) {
         return Optional.empty();
     }
 
+    /** Names the first partition whose markers would overfill a segment. */
+    Optional<Notice> overflow(FinalConfigs last) {
+        Optional<Notice> found = Optional.empty();
+        for (int number = 0; number < partitions.size() && found.isEmpty(); number++) {
+            Traces traces = partitions.get(number).traces();
+            found = traces.overflow(number, partitions.get(number).sizeInBytes() + traces.surplusBytes(), last);
+        }
+        return found;
+    }
+
     /** Names a record from before {@code segment.bytes} was lowered. */
     Optional<Notice> oversize(FinalConfigs last) {
         long bytes = partitions.stream()
