@@ -15,6 +15,7 @@ import io.kagami.broker.network.api.Handler;
 import io.kagami.broker.network.api.HostPort;
 import io.kagami.mirror.config.MirrorKey;
 import io.kagami.protocol.Api;
+import io.kagami.protocol.ClusterTopics;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorResource;
 import io.kagami.protocol.Request;
@@ -169,7 +170,8 @@ class LiveConfigsTest {
                 .isEqualTo(Map.of("bootstrap.servers", "a:1", "fetch.min.bytes", "7", "topics.exclude", "__.*,c"));
         assertThat(alter(MIRROR, "m", "topics.exclude", DELETE, null).errorCode())
                 .isZero();
-        assertThat(told(MIRROR, "m", "topics.exclude")).containsExactly("topics.exclude=__.* 5 [__.*:5]");
+        assertThat(told(MIRROR, "m", "topics.exclude"))
+                .containsExactly("topics.exclude=" + ClusterTopics.PATTERN + " 5 [" + ClusterTopics.PATTERN + ":5]");
     }
 
     @Test

@@ -21,6 +21,7 @@ final class Refusals {
         return switch (code) {
             case "ACLS_MISSING", "PUSH_TARGET_OPEN" -> recipe.has(Trait.DENY) && !recipe.has(Trait.DENY_PREPARED);
             case "PUSH_EXCEEDS_RETENTION" -> markersExceedRetention(recipe);
+            case "PUSH_EXCEEDS_SEGMENT" -> markersExceedSegment(recipe);
             case "PUSH_NEEDS_CLEANER" ->
                 recipe.configs().containsKey("min.compaction.lag.ms")
                         && original.logs(recipe)
@@ -33,8 +34,16 @@ final class Refusals {
     }
 
     private boolean markersExceedRetention(Recipe recipe) {
-        long limit =
-                Long.parseLong(configs.get(recipe.name()).get("retention.bytes").value());
+        return markersExceed(recipe, "retention.bytes");
+    }
+
+    private boolean markersExceedSegment(Recipe recipe) {
+        return configs.get(recipe.name()).get("cleanup.policy").value().contains("compact")
+                && markersExceed(recipe, "segment.bytes");
+    }
+
+    private boolean markersExceed(Recipe recipe, String key) {
+        long limit = Long.parseLong(configs.get(recipe.name()).get(key).value());
         return limit >= 0
                 && original.logs(recipe)
                         .anyMatch(log -> !log.markers().isEmpty() && log.bytes() + log.holes() * HOLE_BYTES > limit);

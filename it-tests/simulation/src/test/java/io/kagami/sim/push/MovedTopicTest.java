@@ -165,6 +165,24 @@ class MovedTopicTest {
     }
 
     @Test
+    void aLeadingGapIsPaddedTogetherWithALastGapBehindTheFirstRecord() {
+        simulate(Map.of("cleanup.policy", "compact", "segment.bytes", "1048576"), world -> {
+            world.log(0).appendCompacted(1, 0, 0);
+            put(world, "a", 1);
+            world.log(0).appendCompacted(2, 0, 0);
+            put(world, "b", 1);
+            put(world, "c", 1);
+            ok(plan(world));
+
+            move(world);
+
+            assertThat(offsets(world)).containsExactly(1L, 4L, 5L);
+            assertThat(world.nextTarget.cleaners.rolls(world.next.log(TOPIC, 0)))
+                    .containsExactly(4L);
+        });
+    }
+
+    @Test
     void aLeadingGapBeforeRecordsThatAreTooYoungIsRefused() {
         simulate(Map.of("cleanup.policy", "compact", "min.compaction.lag.ms", "3600000"), world -> {
             world.log(0).appendCompacted(2, 0, 0);

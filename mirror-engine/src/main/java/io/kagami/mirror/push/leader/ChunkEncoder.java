@@ -235,15 +235,15 @@ final class ChunkEncoder {
     /** @param record null if the batch has only fillers */
     private ByteBuffer padded(Padding padding, RecordCursor record, int bytes, Codec codec) {
         long timestamp = record == null ? fillerTimestamp : record.timestamp();
-        boolean leads = record != null && padding.recordOffset() == offset;
-        if (leads) {
-            merged.append(record);
-        }
-        while (offset + merged.count() < padding.fillerOffset()) {
-            merged.append(timestamp, FillerRecords.CONTENT);
+        for (long at = offset; at < padding.fillerOffset(); at++) {
+            if (record != null && at == padding.recordOffset()) {
+                merged.append(record);
+            } else {
+                merged.append(timestamp, FillerRecords.CONTENT);
+            }
         }
         merged.append(timestamp, FillerRecords.padded(bytes));
-        if (record != null && !leads) {
+        if (record != null && padding.recordOffset() > padding.fillerOffset()) {
             merged.append(record);
         }
         return merged.build(codec);

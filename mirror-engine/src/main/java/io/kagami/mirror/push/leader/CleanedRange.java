@@ -65,11 +65,13 @@ final class CleanedRange {
 
     /**
      * @param firstOffset where the search began
+     * @param firstRecordOffset -1 until it has seen a record
      * @param record the last one that it has seen, or null
      * @param gap null if it has seen none
      */
-    private record Found(long firstOffset, long nextOffset, Neighbor record, Gap gap, long bytesBehind) {
-        static final Found NOTHING = new Found(-1, 0, null, null, 0);
+    private record Found(
+            long firstOffset, long firstRecordOffset, long nextOffset, Neighbor record, Gap gap, long bytesBehind) {
+        static final Found NOTHING = new Found(-1, -1, 0, null, null, 0);
 
         long lastOffset() {
             return gap == null ? -1 : gap.lastOffset();
@@ -138,8 +140,12 @@ final class CleanedRange {
     private Padding padding() {
         Gap gap = found.gap();
         if (gap.fitsWith(gap.before(), sealBytes)) {
-            return new Padding(
-                    gap.before().offset(), gap.lastOffset(), gap.before().offset());
+            long offset = gap.before().offset();
+            // The holes before the first record would be left with a segment of their own.
+            boolean leads = offset == found.firstRecordOffset()
+                    && Padding.fits(
+                            gap.lastOffset() - found.firstOffset(), gap.before().contentBytes(), sealBytes);
+            return new Padding(leads ? found.firstOffset() : offset, gap.lastOffset(), offset);
         }
         int recordBytes = gap.behind() == null ? 0 : gap.behind().contentBytes();
         return new Padding(
@@ -246,7 +252,7 @@ final class CleanedRange {
         long cleanable = cleanableOffset(log, lagMs, context.flow().loop().nowMs());
         Found sum = from == found.nextOffset() && found.firstOffset() >= 0
                 ? found
-                : new Found(from, from, null, found.gap(), found.bytesBehind());
+                : new Found(from, -1, from, null, found.gap(), found.bytesBehind());
         for (int reads = 0; reads < READS_PER_STEP && sum.nextOffset() < end; reads++) {
             Batches batches = Batches.read(log, sum.nextOffset(), ChunkEncoder.READ_BYTES_MAX, ByteBuffer::allocate);
             sum = add(sum, batches, Math.min(end, batches.nextOffset()), cleanable);
@@ -275,8 +281,14 @@ final class CleanedRange {
         if (behind != null) {
             gap = new Gap(gap.firstOffset(), behind.offset() - 1, gap.before(), behind);
         }
+        Neighbor first = sum.firstRecordOffset() < 0 ? Holes.firstRecord(batches, from, to) : null;
         return new Found(
-                sum.firstOffset(), to, lastRecord(sum, batches, to), gap, bytes + (last < 0 ? sum.bytesBehind() : 0));
+                sum.firstOffset(),
+                first == null ? sum.firstRecordOffset() : first.offset(),
+                to,
+                lastRecord(sum, batches, to),
+                gap,
+                bytes + (last < 0 ? sum.bytesBehind() : 0));
     }
 
     private static Neighbor lastRecord(Found sum, Batches batches, long to) {

@@ -6,7 +6,7 @@ package io.kagami.mirror.push.leader;
  *
  * @param firstOffset where the batch begins
  * @param fillerOffset of the last filler
- * @param recordOffset {@code firstOffset}, the offset behind the last filler, or -1
+ * @param recordOffset the offset before the last holes or behind them, or -1
  */
 record Padding(long firstOffset, long fillerOffset, long recordOffset) {
     /** Above what a filler takes with gzip. */
