@@ -35,6 +35,25 @@ class UndoCommandTest {
         assertThat(shell.out()).containsIgnoringWhitespaces("would have undone the mistake in 1 topic");
     }
 
+    @Test
+    void onlyThePromptOrItsOwnOptionConfirmsThatTheConsumersHaveStopped() {
+        respond(Errors.NONE, StatusCode.UNDO_PLACEHOLDERS.of());
+        assertThat(undo("--yes")).isZero();
+        assertThat(shell.cluster.lastCommand.options()).isEmpty();
+
+        assertThat(undo("--consumers-stopped --accept-markers")).isZero();
+        assertThat(shell.cluster.lastCommand.options()).containsExactly("accept-markers", "consumers-stopped");
+
+        shell.live = true;
+        shell.keyboard = prompt -> "y";
+        assertThat(undo("--timeout 1m")).isZero();
+        assertThat(shell.cluster.lastCommand.options()).containsExactly("consumers-stopped");
+
+        respond(Errors.NONE, StatusCode.UNDO_RECREATES.of());
+        assertThat(undo("--timeout 1m")).isZero();
+        assertThat(shell.cluster.lastCommand.options()).isEmpty();
+    }
+
     private void showBeforeResponse(Notice step) {
         shell.cluster.pollsBeforeResponse.set(2);
         MirrorOperation running = new MirrorOperation(

@@ -64,7 +64,7 @@ final class Admission {
         }
         AclCopy.Mode aclMode = AclCopy.Mode.of(
                 state.copiesAcls(), request.noAcls(), !state.topics().keySet().containsAll(present));
-        Plan plan = move.planner().plan(metadata, groups, present, aclMode, false);
+        Plan plan = move.planner(request).plan(metadata, groups, present, aclMode, false);
         // The warnings about the whole move were printed with its plan.
         move.warn(plan.warnings().stream()
                 .filter(warning -> warning.topic() != null)

@@ -48,6 +48,10 @@ final class Copy {
     private final Set<Finding> reported = new HashSet<>();
     private final Set<String> everCaughtUp = new HashSet<>();
     private final List<Finding> lasting = new ArrayList<>();
+
+    /** The topics whose missing records an earlier command has reported. */
+    private final List<String> reportedGaps;
+
     private final Map<String, Long> retriedAtMs = new HashMap<>();
     private Progress progress;
     private Plan plan;
@@ -80,6 +84,8 @@ final class Copy {
         this.admission = new Admission(move, request);
         this.finish = new Finish(move, source, request);
         this.finishing = request.finish();
+        this.reportedGaps =
+                gaps(state.topicsIn(Stage.COPYING)).stream().map(Finding::topic).toList();
     }
 
     /** The first reading, from which the source's idle time counts. */
@@ -289,7 +295,8 @@ final class Copy {
         if (!groups.denied().isEmpty()) {
             return Optional.of(failed(List.of(Planner.deniedGroups(groups))));
         }
-        List<Finding> refusals = new ArrayList<>(request.force() ? List.of() : gaps(active));
+        List<Finding> refusals = new ArrayList<>(gaps(active));
+        refusals.removeIf(gap -> request.force() && reportedGaps.contains(gap.topic()));
         if (waitingSinceMs == null) {
             refusals.addAll(move.splitApplications(wanted, groups, this::isSettled));
             waitingSinceMs = Pauses.nowMs();

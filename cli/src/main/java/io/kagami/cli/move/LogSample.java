@@ -3,6 +3,7 @@ package io.kagami.cli.move;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.CommitFilter;
 import io.kagami.protocol.status.PushCost;
+import io.kagami.protocol.status.Traces;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +32,17 @@ final class LogSample {
     private double filledHoles;
 
     private double filledRuns;
+
+    /** What markers would take beyond the batches that they stand for, and the part of it that fillers save. */
+    private double surplusBytes;
+
+    private double filledSurplusBytes;
+
+    /** The latest time of a record before a gap, or -1. */
+    private long cleanedUpToMs = -1;
+
+    private long latestMs = -1;
+    private boolean appendTimes;
     /** By the time of each sample, the Produce requests that its offsets take if small batches are merged. */
     private final Map<Long, Double> requests = new TreeMap<>();
 
@@ -74,6 +86,8 @@ final class LogSample {
         boolean inGap = false;
         long missingAtGap = 0;
         long runsAtGap = 0;
+        double surplus = 0;
+        double surplusAtGap = 0;
         for (BatchView batch : fetched) {
             long span = batch.lastOffset() + 1 - expected;
             // A fetch can begin inside its first batch.
@@ -85,7 +99,13 @@ final class LogSample {
             // Compaction scatters the holes of a batch between its records.
             gaps += visible == 0 ? (inGap ? 0 : 1) : Math.min(visible, span - visible);
             inGap = visible == 0;
+            surplus += (span - visible) * Traces.MARKER_BYTES - (visible == 0 ? share * batch.sizeInBytes() : 0);
+            appendTimes |= visible > 0 && batch.logAppendTime();
+            long earlierMs = latestMs;
+            latestMs = Math.max(latestMs, visible > 0 ? batch.maxTimestamp() : -1);
             if (batch.magic() >= 2 && span > recordCount(batch)) {
+                cleanedUpToMs = recordCount(batch) > batch.lastOffset() - batch.baseOffset() ? earlierMs : latestMs;
+                surplusAtGap = surplus;
                 missingAtGap = missing;
                 runsAtGap = gaps;
             }
@@ -104,10 +124,14 @@ final class LogSample {
         long covered = Math.max(expected - next, (end - next) / samplesLeft);
         double weight = (double) covered / (expected - next);
         estimatedBytes += weight * bytes;
+        // A single run says nothing about the unread offsets.
+        double runsWeight = gaps > 1 ? weight : 1;
         if (missingAtGap > 0) {
+            filledSurplusBytes = surplusBytes + runsWeight * surplusAtGap;
             filledHoles = holes + weight * missingAtGap;
             filledRuns = runs + weight * runsAtGap;
         }
+        surplusBytes += runsWeight * surplus;
         holes += weight * missing;
         runs += weight * gaps;
         batches += weight * (fetched.size() - markers);
@@ -123,6 +147,10 @@ final class LogSample {
 
     long start() {
         return start;
+    }
+
+    boolean endsBy(long offset) {
+        return end <= Math.max(start, offset);
     }
 
     long offsets() {
@@ -151,6 +179,20 @@ final class LogSample {
             trips += sample.getValue() / (sample.getKey() < nowMs - PRODUCER_EXPIRY_MS ? 1 : REQUESTS_IN_FLIGHT);
         }
         return trips;
+    }
+
+    boolean hasGaps() {
+        return filledHoles > 0;
+    }
+
+    long cleanedUpToMs() {
+        return cleanedUpToMs;
+    }
+
+    Traces traces(boolean fillers) {
+        boolean marked = cost(fillers).holes() > 0;
+        return new Traces(
+                false, marked, marked, appendTimes, Math.round(surplusBytes - (fillers ? filledSurplusBytes : 0)));
     }
 
     PushCost cost(boolean fillers) {

@@ -160,7 +160,7 @@ final class Move implements AutoCloseable {
         AclCopy.Mode aclMode =
                 AclCopy.Mode.of(acls, request.noAcls(), !added.topics().isEmpty());
         GroupReader.Listing groups = copy.observe(added);
-        plan = move.planner().plan(added, groups, aclTopics, aclMode, true);
+        plan = move.planner(request).plan(added, groups, aclTopics, aclMode, true);
         plan.refusals()
                 .addAll(move.splitApplications(
                         added.topics().keySet(),
@@ -187,7 +187,7 @@ final class Move implements AutoCloseable {
                     "Kafka cannot undo the writes to the target",
                     "Copy to " + move.target().cluster().servers() + "?");
             // Another move may have begun while the prompt waited.
-            List<Finding> used = move.planner().used(move.target().existing(plan.admitted()));
+            List<Finding> used = move.planner(request).used(move.target().existing(plan.admitted()));
             if (!used.isEmpty()) {
                 return Optional.of(outcome(State.REFUSED, plan.admitted(), used));
             }
@@ -308,7 +308,7 @@ final class Move implements AutoCloseable {
             if (node == null) {
                 startNode();
             }
-            relay = new Relay(node.connect(clusters));
+            relay = new Relay(node.connect(clusters), request.markers().options());
             relay.define(move.source(), move.target());
         }
         return relay;

@@ -2,6 +2,7 @@ package io.kagami.cli.move;
 
 import io.kagami.cli.connection.ClientConfig;
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.option.MarkerOption;
 import io.kagami.cli.option.TimeoutConverter;
 import io.kagami.cli.option.TopicOptions;
 import io.kagami.cli.view.Screen;
@@ -65,6 +66,9 @@ public final class MoveCommand implements Callable<Integer> {
     @Option(names = "--no-acls", description = "Move the topics even if the target allows what the source denies.")
     private boolean noAcls;
 
+    @Mixin
+    private MarkerOption markers;
+
     @Option(names = "--dry-run", description = "Print the plan and change nothing.")
     private boolean dryRun;
 
@@ -86,7 +90,7 @@ public final class MoveCommand implements Callable<Integer> {
     @Option(
             names = "--force",
             description =
-                    "Finish without waiting for slow producers or silent group members, and accept the missing records or other offsets that a command has reported."
+                    "Finish without waiting for silent group members, and accept the missing records or other offsets that a command has reported."
                             + " With --abandon, do not wait for the target.")
     private boolean force;
 
@@ -141,6 +145,7 @@ public final class MoveCommand implements Callable<Integer> {
                     each -> each.filter(spec),
                     acls,
                     noAcls,
+                    markers,
                     dryRun,
                     yes,
                     finish,

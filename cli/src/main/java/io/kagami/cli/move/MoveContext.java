@@ -71,14 +71,15 @@ final class MoveContext {
         return screen;
     }
 
-    Planner planner() {
+    Planner planner(MoveRequest request) {
         return new Planner(
                 source,
                 target,
                 relay,
                 name -> state.topics().containsKey(name)
                         ? state.topics().get(name).written()
-                        : Written.UNKNOWN);
+                        : Written.UNKNOWN,
+                request.markers().isAccepted());
     }
 
     /**

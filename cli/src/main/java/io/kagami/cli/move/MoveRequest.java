@@ -1,5 +1,6 @@
 package io.kagami.cli.move;
 
+import io.kagami.cli.option.MarkerOption;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -14,6 +15,7 @@ record MoveRequest(
         Function<Selection, Predicate<String>> filters,
         boolean acls,
         boolean noAcls,
+        MarkerOption markers,
         boolean dryRun,
         boolean yes,
         boolean finish,

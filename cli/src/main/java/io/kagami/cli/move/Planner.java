@@ -20,6 +20,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -39,6 +40,8 @@ import org.apache.kafka.common.protocol.Errors;
 /** Makes one {@link Plan}. It writes to neither cluster. */
 final class Planner {
     private static final long FETCH_WAIT_MS = 30_000;
+    private static final long SMALL_TOPIC_BYTES = 8 << 20;
+    private static final long SMALL_TOPICS_MS = 10_000;
     private static final String MIN_ISR = "min.insync.replicas";
     private static final String UNCLEAN = "unclean.leader.election.enable";
 
@@ -46,13 +49,20 @@ final class Planner {
     private final Side target;
     private final Supplier<Relay> relay;
     private final Function<String, Written> written;
+    private final boolean acceptsMarkers;
     private final List<Finding> refusals = new ArrayList<>();
     private final List<Finding> warnings = new ArrayList<>();
     private final List<NewTopic> creations = new ArrayList<>();
     private final Map<String, Notice> noFillers = new HashMap<>();
 
     /** @param relay waits for the node, which starts while the clusters are read */
-    Planner(Side source, Side target, Supplier<Relay> relay, Function<String, Written> written) {
+    Planner(
+            Side source,
+            Side target,
+            Supplier<Relay> relay,
+            Function<String, Written> written,
+            boolean acceptsMarkers) {
+        this.acceptsMarkers = acceptsMarkers;
         this.written = written;
         this.source = source;
         this.target = target;
@@ -89,7 +99,16 @@ final class Planner {
         }
         if (refusals.isEmpty() || !whole) {
             fetch(Plan.admitted(topics, refusals));
+            Set<String> buffered = awaitSmallTopics(topics);
             tryPush(topics, existing);
+            Set<String> admitted = Set.copyOf(Plan.admitted(topics, refusals));
+            List<SourceTopic> unseen = topics.stream()
+                    .filter(topic -> admitted.contains(topic.name())
+                            && !buffered.contains(topic.name())
+                            && written.apply(topic.name()).ends().isEmpty())
+                    .toList();
+            boolean toKagami = !unseen.isEmpty() && target.isKagami();
+            unseen.forEach(topic -> judgeSamples(topic, toKagami));
         }
         Forecast forecast =
                 new Forecast(topics, noFillers, InstantSource.system().millis(), roundTripMs());
@@ -218,6 +237,45 @@ final class Planner {
         });
         waiting.forEach(name -> refusals.add(Code.NO_PROGRESS.of(
                 name, "the source has not served the topic within " + FETCH_WAIT_MS / 1000 + " s")));
+    }
+
+    /** The node judges what it has fetched, which is exact. Returns the topics that it has whole. */
+    private Set<String> awaitSmallTopics(List<SourceTopic> topics) {
+        Set<String> admitted = Set.copyOf(Plan.admitted(topics, refusals));
+        List<SourceTopic> small = topics.stream()
+                .filter(topic -> admitted.contains(topic.name()) && topic.bytes() <= SMALL_TOPIC_BYTES)
+                .toList();
+        Set<String> buffered = new HashSet<>();
+        if (!small.isEmpty()) {
+            // Other logs can fill the buffer first.
+            Pauses.until(SMALL_TOPICS_MS, () -> {
+                Map<String, Relay.Topic> fetched = relay.get().topics();
+                small.stream()
+                        .filter(topic -> topic.isWithin(fetched.getOrDefault(topic.name(), Relay.Topic.ABSENT)
+                                .fetched()))
+                        .forEach(topic -> buffered.add(topic.name()));
+                return buffered.size() == small.size();
+            });
+        }
+        return buffered;
+    }
+
+    private void judgeSamples(SourceTopic topic, boolean toKagami) {
+        Notice obstacle = noFillers.get(topic.name());
+        SampledOutlook outlook = new SampledOutlook(
+                topic,
+                obstacle == null ? null : obstacle.values().get("reason"),
+                InstantSource.system().millis());
+        outlook.unfilledGaps()
+                .filter(cause -> !acceptsMarkers && !toKagami)
+                .or(outlook::excess)
+                .or(() -> outlook.overflow().filter(cause -> !toKagami))
+                .ifPresent(cause -> refusals.add(Wording.of(topic.name(), cause)));
+        for (Notice difference : outlook.differences()) {
+            warnings.removeIf(warning ->
+                    topic.name().equals(warning.topic()) && warning.code().equals(difference.code()));
+            warnings.add(Wording.of(topic.name(), difference));
+        }
     }
 
     private void tryPush(List<SourceTopic> topics, Map<String, Integer> existing) {

@@ -82,10 +82,12 @@ final class Relay implements AutoCloseable {
     }
 
     private final Wire wire;
+    private final List<String> pushOptions;
     private List<String> preferred = List.of();
 
-    Relay(Wire wire) {
+    Relay(Wire wire, List<String> pushOptions) {
         this.wire = wire;
+        this.pushOptions = pushOptions;
     }
 
     /** Creates the mirrors, or gives them the present addresses and credentials. */
@@ -184,11 +186,16 @@ final class Relay implements AutoCloseable {
     }
 
     MirrorResponse planPush(Collection<String> topics) {
-        return send(PrivateApi.PUSH_MIRROR_TOPICS, TARGET, topics, null, "dry-run");
+        return send(
+                PrivateApi.PUSH_MIRROR_TOPICS,
+                TARGET,
+                topics,
+                null,
+                Stream.concat(pushOptions.stream(), Stream.of("dry-run")).toArray(String[]::new));
     }
 
     MirrorResponse push(Collection<String> topics) {
-        return send(PrivateApi.PUSH_MIRROR_TOPICS, TARGET, topics, null);
+        return send(PrivateApi.PUSH_MIRROR_TOPICS, TARGET, topics, null, pushOptions.toArray(String[]::new));
     }
 
     /** @param force whether the target's configs stay as they are */

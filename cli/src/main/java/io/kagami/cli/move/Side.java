@@ -7,6 +7,7 @@ import io.kagami.cli.wire.Offsets;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.ClusterTopics;
+import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.MetadataCalls;
@@ -157,6 +158,11 @@ final class Side implements AutoCloseable {
 
     boolean supports(ApiKeys api) {
         return wire.version(anyBroker(), api.id).isPresent();
+    }
+
+    boolean isKagami() {
+        return wire.version(anyBroker(), PrivateApi.DESCRIBE_CLUSTER_MIRRORS.key())
+                .isPresent();
     }
 
     /** The configs with which a mirror reaches this cluster, and no other. Values may be secrets. */

@@ -1,5 +1,6 @@
 package io.kagami.cli.move;
 
+import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -27,6 +28,20 @@ record SourceTopic(
 
     /** -1 if there is no limit. */
     long limit(String key) {
-        return hasPolicy("delete") ? Long.parseLong(configs.getOrDefault(key, "-1")) : -1;
+        return hasPolicy("delete") ? number(key) : -1;
+    }
+
+    /** -1 if the source does not know the key. */
+    long number(String key) {
+        return Long.parseLong(configs.getOrDefault(key, "-1"));
+    }
+
+    /** Whether the fetched partitions have all that the plan has seen. */
+    boolean isWithin(List<MirrorPartitionDescription> fetched) {
+        return fetched.stream()
+                        .filter(part -> part.partition() < partitions.size()
+                                && partitions.get(part.partition()).endsBy(part.destinationOffset()))
+                        .count()
+                == partitions.size();
     }
 }

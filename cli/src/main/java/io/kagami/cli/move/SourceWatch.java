@@ -96,12 +96,12 @@ final class SourceWatch {
         return groups;
     }
 
-    /** @param patient false if the operator vouches that silent members and slow applications have stopped */
+    /** @param patient false if the operator vouches that silent members and slow consumers have stopped */
     Users users(Collection<String> topics, boolean patient) {
         SortedMap<String, Producers> written = new TreeMap<>();
         Set<String> names = new TreeSet<>();
         topics.forEach(topic -> use(topic).ifPresent(use -> {
-            written.put(topic, use.producers(patient));
+            written.put(topic, use.producers());
             names.addAll(use.groups(patient));
         }));
         written.values().removeIf(producers -> !producers.areSeen());

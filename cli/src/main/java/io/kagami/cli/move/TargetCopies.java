@@ -64,7 +64,11 @@ record TargetCopies(MoveContext move) {
         Map<String, Optional<Boolean>> verdicts = new HashMap<>();
         Pauses.until(CONFIRM_MS, () -> {
             Map<String, Relay.Topic> topics = move.relay().topics();
-            Map<String, Receipt> receipts = move.relay().receipts();
+            Map<String, Receipt> receipts =
+                    names.stream().anyMatch(name -> topics.getOrDefault(name, Relay.Topic.ABSENT)
+                                    .isHandedOver())
+                            ? move.relay().receipts()
+                            : Map.of();
             ends.forEach((name, offsets) -> verdicts.put(
                     name,
                     isOwn(

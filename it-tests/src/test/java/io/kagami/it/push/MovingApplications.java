@@ -111,6 +111,8 @@ final class MovingApplications implements AutoCloseable {
         }
         Writes.transactions(source, TRANSACTIONAL, 3);
         Writes.compact(source, COMPACTED, "old-");
+        // The cleaner rests all the same, and the target's may remove fillers among these young records.
+        TopicConfigs.set(source, COMPACTED, Map.of("min.compaction.lag.ms", "0", "min.cleanable.dirty.ratio", "1.0"));
         written.addAll(VisibleRecord.read(source, List.copyOf(topics.keySet())));
         restart(source);
     }

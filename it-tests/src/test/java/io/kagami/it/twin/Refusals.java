@@ -26,6 +26,8 @@ final class Refusals {
                 recipe.configs().containsKey("min.compaction.lag.ms")
                         && original.logs(recipe)
                                 .anyMatch(log -> log.holes() > log.markers().size());
+            case "UNDO_PLACEHOLDERS" ->
+                recipe.isCompacted() || original.logs(recipe).anyMatch(log -> log.start() > 0);
             case "PUSH_UNTIERED" ->
                 recipe.isTiered() && !destination.abilities().contains(Ability.TIERED_STORAGE);
 

@@ -7,6 +7,7 @@ import io.kagami.it.support.FullTier;
 import io.kagami.it.support.Operator;
 import io.kagami.it.support.Sources;
 import io.kagami.it.twin.Recipe.Clock;
+import io.kagami.it.twin.Twins.Problem;
 import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Topics on three brokers of Kafka are deleted or emptied by a wrong retention, and a standby undoes that. */
@@ -27,7 +29,7 @@ class TwinUndoIT {
     void undoneTopicsBehaveAsBeforeTheMistake() throws IOException {
         try (Site kafka = new KafkaSite("undo-source", Sources.NEWEST, 3, Set.of(), Map.of())) {
             Twins twins = new Twins("undo", kafka.abilities(), kafka);
-            undo(twins, twins.generate(kafka, Twins.STOP_MARKER));
+            undo(twins, twins.generate(kafka, Twins.STOP_MARKER), "--consumers-stopped");
             twins.judge();
         }
     }
@@ -45,7 +47,7 @@ class TwinUndoIT {
         }
     }
 
-    private static void undo(Twins twins, Survey original) {
+    private static void undo(Twins twins, Survey original, String... options) {
         try (Site kagami = new KagamiSite("undo", 1)) {
             Mirror mirror = Mirror.create(kagami, original.site());
             twins.fail(mirror.run("start", twins.names()));
@@ -55,9 +57,18 @@ class TwinUndoIT {
 
             makeMistakes(original, twins.recipes());
             awaitKept(kagami, twins.names());
-            twins.admit(topics -> mirror.run("undo", topics, "--dry-run"));
-            twins.complete(topics -> mirror.run("undo", topics, "--timeout=2m"));
+            String[] all =
+                    Stream.concat(Stream.of("--timeout=2m"), Stream.of(options)).toArray(String[]::new);
+            twins.admit(topics -> causes(mirror.run("undo", topics, all)));
         }
+    }
+
+    /** The topics are undone together, so one refusal stops the others too. */
+    private static List<Problem> causes(List<Problem> problems) {
+        List<Problem> own = problems.stream()
+                .filter(problem -> !problem.code().equals("UNDO_NOT_BEGUN"))
+                .toList();
+        return own.isEmpty() ? problems : own;
     }
 
     private static void makeMistakes(Survey original, List<Recipe> recipes) {

@@ -51,6 +51,10 @@ public enum Permit {
     TO_POINT("to-point"),
     /** Marks an accept that {@code kept.retention.ms} has begun. It is not a command option, and is stored from format version 10. */
     EXPIRED("expired"),
+    /** The gaps of a compacted topic may become markers on the target. This and the next are stored from format version 11. */
+    ACCEPT_MARKERS("accept-markers"),
+    /** The operator vouches that no consumer without a group reads the topics of an undo. */
+    CONSUMERS_STOPPED("consumers-stopped"),
     /** A salvage appends the tail to the topic instead of writing files. This and the next two are never stored. */
     APPEND("append"),
     SKIP_TRANSACTIONS("skip-transactions"),

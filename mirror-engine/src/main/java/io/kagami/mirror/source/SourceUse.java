@@ -60,7 +60,7 @@ public final class SourceUse {
     }
 
     public TopicUse.Producers producers(String topic) {
-        return use(topic).producers(true);
+        return use(topic).producers();
     }
 
     /** Why the last reading has not got the topic's history. */

@@ -30,7 +30,7 @@ public record PushCost(
     private static final double LEADING_BYTES = 0.59;
     private static final double MARKERS_PER_SECOND = 21_000;
     private static final double MARKER_REQUESTS_PER_SECOND = 800;
-    private static final double MARKER_BYTES = 78;
+
     private static final double FILLERS_PER_SECOND = 1_000_000;
 
     /** Without compression, as in a short gap. */
@@ -94,7 +94,8 @@ public record PushCost(
 
     /** All that is written to one replica of the target, including what is deleted or cleaned again. */
     public long writtenBytes() {
-        return bytes + Math.round(leading * LEADING_BYTES + holes * MARKER_BYTES + fillers * FILLER_BYTES);
+        return bytes
+                + Math.round(leading * LEADING_BYTES + (double) holes * Traces.MARKER_BYTES + fillers * FILLER_BYTES);
     }
 
     /**
@@ -141,7 +142,7 @@ public record PushCost(
     }
 
     public String holeMegabytes() {
-        return rounded(holes * MARKER_BYTES / 1e6);
+        return rounded(holes / 1e6 * Traces.MARKER_BYTES);
     }
 
     private static String rounded(double value) {

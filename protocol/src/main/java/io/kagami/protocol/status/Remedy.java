@@ -374,7 +374,8 @@ public enum Remedy {
             "Turn tiered storage on for the target's brokers. If their disks can hold the whole topic, create it there instead, with remote.storage.enable=false if the target knows that config"),
     ALLOW_SWEEP(
             "Turn the target's log cleaner on, and allow DESCRIBE_CONFIGS on its cluster and those changes of the topic's configs."
-                    + " If the records are too young, wait, or lower min.compaction.lag.ms on the source"),
+                    + " If the records are too young, wait. To have the markers instead, add --accept-markers"),
+    STOP_READERS("Stop all such consumers, and confirm that at the prompt or with --consumers-stopped"),
     STOP_WRITERS("Stop them, and let their transactions end"),
     PUSH_AGAIN(
             "Run `kagami mirrors recover NAME --topics TOPICS` to push those offsets again",

@@ -1205,7 +1205,8 @@ public enum StatusCode {
             "Kagami does not know the old topic's replication factor or excluded configs, such as unclean.leader.election.enable; check them on the source afterwards"),
     UNDO_PLACEHOLDERS(
             DIFFERS,
-            "also stop the consumers that use assign(); the undo cannot see them, and they would get the empty records that it writes and removes again"),
+            "the undo writes empty records and removes them again, and cannot see a consumer that uses assign() and would get them",
+            Remedy.STOP_READERS),
     UNDO_MARKERS(
             DIFFERS,
             "the topic gets transaction markers, which kafka-python 2.0.2 delivers as records, and on which @platformatic/kafka 1.35.0 can crash"),

@@ -129,24 +129,20 @@ public final class TopicUse {
         expectedUntilMs = beganMs + expected.remainingMs();
     }
 
-    /** @param patient false if the operator vouches that slow producers have stopped */
-    public Producers producers(boolean patient) {
+    public Producers producers() {
         if (ends == null) {
             return new Producers(Writes.UNPROVEN, quietMs, quietMs);
         }
-        long watchedMs = Math.max(quietMs, patient ? ends.rhythm.longestQuietMs() : 0);
+        long watchedMs = Math.max(quietMs, ends.rhythm.longestQuietMs());
         long remainingMs = Math.max(0, watchedMs - ends.silentMs());
         if (openTransaction) {
             return new Producers(Writes.OPEN_TRANSACTION, watchedMs, watchedMs);
-        } else if (patient
-                && expected != null
-                && expected.remainingMs() > 0
-                && expectedUntilMs - ends.askedMs > remainingMs) {
+        } else if (expected != null && expected.remainingMs() > 0 && expectedUntilMs - ends.askedMs > remainingMs) {
             return new Producers(Writes.PAUSED, expected.quietMs(), expectedUntilMs - ends.askedMs);
         } else if (remainingMs > 0 && ends.hasChanged) {
             return new Producers(ends.silentMs() < quietMs ? Writes.ACTIVE : Writes.PAUSED, watchedMs, remainingMs);
         }
-        boolean proven = remainingMs == 0 && (expected != null || !patient);
+        boolean proven = remainingMs == 0 && expected != null;
         return new Producers(proven ? Writes.NONE : Writes.UNPROVEN, watchedMs, remainingMs);
     }
 
@@ -183,7 +179,7 @@ public final class TopicUse {
 
     /** Whether neither a producer nor a group is left. It needs readings of the groups. */
     public boolean isIdle(boolean patient) {
-        return producers(patient).haveStopped()
+        return producers().haveStopped()
                 && listings != null
                 && listings.silentMs() >= quietMs
                 && groups(patient).isEmpty();

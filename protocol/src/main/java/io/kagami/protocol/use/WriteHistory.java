@@ -105,6 +105,14 @@ public final class WriteHistory {
         return ids;
     }
 
+    /** What it shows by itself, to a caller that has seen the logs stand still. */
+    public TopicUse.Producers producers() {
+        Silence silence = silence();
+        return silence.remainingMs() > 0
+                ? new TopicUse.Producers(TopicUse.Writes.PAUSED, silence.quietMs(), silence.remainingMs())
+                : TopicUse.Producers.NONE;
+    }
+
     /** A job that starts anew for each write has a new ID each time, so the writes of all producers together can have a rhythm too. */
     Silence silence() {
         NavigableSet<Long> together = new TreeSet<>();

@@ -21,26 +21,27 @@ class TopicUseTest {
         if (use.needsHistory()) {
             use.onHistory(history, nowMs);
         }
-        return use.producers(true).writes();
+        return use.producers().writes();
     }
 
     @Test
     void aSilenceProvesNothingWithoutTheHistory() {
-        assertThat(use.producers(true).haveStopped()).isFalse();
+        assertThat(use.producers().haveStopped()).isFalse();
         use.onEnds(5, false, 0, 0);
         assertThat(use.needsHistory()).isFalse();
         use.onEnds(5, false, QUIET_MS, QUIET_MS);
-        assertThat(use.producers(true).writes()).isEqualTo(Writes.UNPROVEN);
-        assertThat(use.producers(false).haveStopped()).isTrue();
+        assertThat(use.producers().writes()).isEqualTo(Writes.UNPROVEN);
+
         use.onHistory(history, QUIET_MS);
-        assertThat(use.producers(true).haveStopped()).isTrue();
+        assertThat(use.producers().haveStopped()).isTrue();
     }
 
     @Test
     void theSilenceCountsFromTheResponseToTheNextRequest() {
         use.onEnds(5, false, 0, 1_000);
         use.onEnds(5, false, 3_999, 9_000);
-        assertThat(use.producers(false).haveStopped()).isFalse();
+        use.onHistory(history, 9_000);
+        assertThat(use.producers().haveStopped()).isFalse();
     }
 
     @Test
@@ -57,7 +58,7 @@ class TopicUseTest {
         read(10_000, 1);
         read(10_100, 2);
         assertThat(read(30_099, 2)).isEqualTo(Writes.PAUSED);
-        assertThat(use.producers(false).haveStopped()).isTrue();
+
         assertThat(read(30_100, 2)).isEqualTo(Writes.NONE);
     }
 
@@ -74,8 +75,8 @@ class TopicUseTest {
         read(0, 3);
         read(1_000, 3);
         read(4_000, 3);
-        assertThat(use.producers(true)).isEqualTo(new Producers(Writes.PAUSED, 12_000, 8_000));
-        assertThat(use.producers(false).haveStopped()).isTrue();
+        assertThat(use.producers()).isEqualTo(new Producers(Writes.PAUSED, 12_000, 8_000));
+
         assertThat(read(12_000, 3)).isEqualTo(Writes.NONE);
 
         use.onEnds(4L, false, 12_100, 12_100);
@@ -87,7 +88,7 @@ class TopicUseTest {
     void anOpenTransactionIsNeverIdle() {
         use.onEnds(5, true, 0, 0);
         use.onEnds(5, true, 600_000, 600_000);
-        assertThat(use.producers(false).writes()).isEqualTo(Writes.OPEN_TRANSACTION);
+        assertThat(use.producers().writes()).isEqualTo(Writes.OPEN_TRANSACTION);
     }
 
     private Set<String> groups(long nowMs, Map<String, Long> offsets) {

@@ -30,6 +30,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -54,7 +55,8 @@ public final class PushHandler {
                 Permit.OFF,
                 Permit.FORCE,
                 Permit.DRY_RUN,
-                Permit.ACCEPT_CONFIG);
+                Permit.ACCEPT_CONFIG,
+                Permit.ACCEPT_MARKERS);
         MirrorHandler.require(
                 !permits.contains(permits.contains(Permit.OFF) ? Permit.RECREATE : Permit.FORCE),
                 "The option off excludes recreate, and the option force needs off.");
@@ -69,8 +71,13 @@ public final class PushHandler {
     }
 
     CompletionStage<MirrorResponse> undo(MirrorTopicsRequest request, Access access) {
-        Set<Permit> permits =
-                MirrorHandler.validate(PrivateApi.UNDO_MIRROR_TOPICS, request, Permit.FORCE, Permit.DRY_RUN);
+        Set<Permit> permits = MirrorHandler.validate(
+                PrivateApi.UNDO_MIRROR_TOPICS,
+                request,
+                Permit.FORCE,
+                Permit.DRY_RUN,
+                Permit.ACCEPT_MARKERS,
+                Permit.CONSUMERS_STOPPED);
         long toTimeMs = Objects.requireNonNullElse(request.toTimeMs(), 0L);
         MirrorHandler.require(request.toTimeMs() == null || toTimeMs > 0, "The time of an undo must be after 1970.");
         MirrorHandler.require(toTimeMs > 0 || !permits.contains(Permit.FORCE), "The option force needs a time.");
@@ -99,7 +106,7 @@ public final class PushHandler {
                                     names.stream()
                                             .filter(name -> !TopicSelector.isNamed(words, name))
                                             .toList(),
-                                    permits);
+                                    storable(permits, image));
                             return coordinators.run(
                                     request.mirror(),
                                     new OperationRequest(id, Kind.UNDO, selection, timeoutMs, 0, toTimeMs));
@@ -140,9 +147,18 @@ public final class PushHandler {
                             }
                             return coordinators.run(
                                     request.mirror(),
-                                    OperationRequest.resolved(id, kind, names, unnamed, permits, timeoutMs));
+                                    OperationRequest.resolved(
+                                            id, kind, names, unnamed, storable(permits, image), timeoutMs));
                         },
                         InspectionHandler.SELECTION);
+    }
+
+    /** The refusals that these options override begin with format 11. */
+    private static Set<Permit> storable(Set<Permit> permits, ClusterImage image) {
+        return permits.stream()
+                .filter(permit -> image.brokers().supports(Feature.FORMAT_11)
+                        || (permit != Permit.ACCEPT_MARKERS && permit != Permit.CONSUMERS_STOPPED))
+                .collect(Collectors.toSet());
     }
 
     private static void requireSupport(

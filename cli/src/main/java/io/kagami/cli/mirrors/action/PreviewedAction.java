@@ -93,6 +93,7 @@ public abstract class PreviewedAction extends TopicsAction {
                         "--offset-gap",
                         "--recreate",
                         "--accept-config",
+                        "--accept-markers",
                         "--truncate-local",
                         "--from-scratch",
                         "--recopy"));

@@ -4,12 +4,14 @@ import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.Change;
 import io.kagami.cli.mirrors.action.MirrorResult;
 import io.kagami.cli.mirrors.action.OperationAction;
+import io.kagami.cli.option.MarkerOption;
 import io.kagami.cli.view.Screen;
 import io.kagami.protocol.PrivateApi;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code kagami mirrors push}: begins or ends the continuous copy of writable topics to the mirror's cluster. */
@@ -36,6 +38,9 @@ public final class PushAction extends OperationAction {
             description = "Push although the topic would exceed retention.bytes on the target. May delete data.")
     private boolean acceptConfig;
 
+    @Mixin
+    private MarkerOption markers;
+
     public PushAction(Screen screen, Clusters clusters) {
         super(screen, clusters, PrivateApi.PUSH_MIRROR_TOPICS, Change.PUSH);
     }
@@ -57,6 +62,7 @@ public final class PushAction extends OperationAction {
         if (acceptConfig) {
             options.add("accept-config");
         }
+        options.addAll(markers.options());
         return options;
     }
 

@@ -6,6 +6,7 @@ import io.kagami.cli.mirrors.action.ChangeScreen;
 import io.kagami.cli.mirrors.action.MirrorResult;
 import io.kagami.cli.mirrors.action.OperationAction;
 import io.kagami.cli.mirrors.action.OperationView;
+import io.kagami.cli.option.MarkerOption;
 import io.kagami.cli.option.TimeoutConverter;
 import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Screen;
@@ -25,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
@@ -34,8 +36,7 @@ import picocli.CommandLine.ParameterException;
         customSynopsis = "kagami mirrors undo NAME --topics TOPICS [--to TIME] [OPTIONS]",
         description = {
             "Reverse a mistake on the source.",
-            "Returns a deleted or recreated topic, or the records that a wrong config or DeleteRecords has removed, with the same offsets."
-                    + " It waits until the topics' applications have stopped. To resume, repeat it without --to."
+            "Returns a deleted topic or removed records, with the same offsets, once their applications have stopped. To resume, repeat it without --to."
         },
         footer = {
             "  kagami mirrors undo prod --topics orders",
@@ -58,8 +59,17 @@ public final class UndoAction extends OperationAction {
     @Option(
             names = "--force",
             description =
-                    "With --to, go back even if other topics share transactions with these, or if records that an earlier undo has removed would return.")
+                    "With --to, go back even if that tears transactions, or returns records that an earlier undo has removed.")
     private boolean force;
+
+    @Option(names = "--consumers-stopped", description = "Confirm that consumers which use assign() have stopped.")
+    private boolean consumersStopped;
+
+    @Mixin
+    private MarkerOption markers;
+
+    /** Whether the prompt has asked about the consumers that the undo cannot see. */
+    private boolean asked;
 
     /** Null without {@code --to}. It is read once, so that the preview and the command mean the same time. */
     private Long toTimeMs;
@@ -83,7 +93,25 @@ public final class UndoAction extends OperationAction {
 
     @Override
     protected List<String> options() {
-        return force ? List.of("force") : List.of();
+        List<String> options = new ArrayList<>(markers.options());
+        if (force) {
+            options.add("force");
+        }
+        if (consumersStopped || asked) {
+            options.add("consumers-stopped");
+        }
+        return options;
+    }
+
+    @Override
+    protected void onPreview(MirrorResponse preview) {
+        asked = !consumersStopped
+                && preview.topics().stream().anyMatch(topic -> ChangeScreen.has(topic, StatusCode.UNDO_PLACEHOLDERS));
+    }
+
+    @Override
+    protected String question() {
+        return asked ? "Are all consumers that use assign() stopped? Then proceed with the undo" : super.question();
     }
 
     @Override
@@ -106,8 +134,12 @@ public final class UndoAction extends OperationAction {
             return answer;
         }
         return refused.stream()
-                        .allMatch(
-                                topic -> ChangeScreen.has(topic, StatusCode.UNDO_NOT_BEGUN, StatusCode.UNDO_UNFINISHED))
+                        .allMatch(topic -> ChangeScreen.has(
+                                topic,
+                                StatusCode.UNDO_NOT_BEGUN,
+                                StatusCode.UNDO_UNFINISHED,
+                                StatusCode.UNDO_PLACEHOLDERS,
+                                StatusCode.PUSH_NEEDS_CLEANER))
                 ? answer.next("Once that is fixed", afterDryRun(response))
                 : answer.next("To see what can be undone", suggest("kept", List.of(mirror), ""));
     }
@@ -118,7 +150,7 @@ public final class UndoAction extends OperationAction {
         return suggest(
                 spec.name(),
                 List.of(mirror),
-                given("--topics", "--exclude", "--timeout", "--force")
+                given("--topics", "--exclude", "--timeout", "--force", "--consumers-stopped", "--accept-markers")
                         + (toTimeMs == null ? "" : " --to " + Times.format(toTimeMs)));
     }
 

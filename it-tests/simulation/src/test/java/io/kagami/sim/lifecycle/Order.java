@@ -17,6 +17,9 @@ record Order(Command command, List<String> topics, List<String> options, long ti
 
     private static final String DRY_RUN = "dry-run";
 
+    /** A simulated target need not have a cleaner. */
+    private static final String ACCEPT_MARKERS = "accept-markers";
+
     /** For the mirror of the source. */
     Order(Command command, List<String> topics, List<String> options, long timeoutMs) {
         this(command, topics, options, timeoutMs, MirrorWorld.MIRROR);
@@ -63,7 +66,12 @@ record Order(Command command, List<String> topics, List<String> options, long ti
                         named,
                         topics,
                         List.of(),
-                        Stream.concat(Stream.ofNullable(command.option), options.stream())
+                        Stream.of(
+                                        Stream.ofNullable(command.option),
+                                        options.stream(),
+                                        Stream.of(ACCEPT_MARKERS)
+                                                .filter(any -> command == Command.PUSH || command == Command.RECREATE))
+                                .flatMap(each -> each)
                                 .map(option -> option.equals(SMALL_GAP) ? ESTIMATED_GAP : option)
                                 .toList(),
                         operationId,

@@ -245,7 +245,13 @@ final class TrustingOperator {
     /** It may recreate the source's topic, and removes nothing on Kagami. */
     private void undo(Site site, String topic) {
         MirrorTopicsRequest request = new MirrorTopicsRequest(
-                site.mirror, List.of(topic), List.of(), List.of(), "advice-" + ++sent, Order.TIMEOUT_MS, null);
+                site.mirror,
+                List.of(topic),
+                List.of(),
+                List.of("consumers-stopped", "accept-markers"),
+                "advice-" + ++sent,
+                Order.TIMEOUT_MS,
+                null);
         steps.take(
                 site,
                 "the undo of " + topic,

@@ -183,6 +183,35 @@ class MovedTopicTest {
     }
 
     @Test
+    void markersAreWrittenWhereASweepWouldLeaveAnEmptySegment() {
+        simulate(Map.of("cleanup.policy", "compact"), world -> {
+            world.log(0).appendTransactional(900);
+            world.log(0).endTransaction(900, false);
+            world.log(0).appendCompacted(5, 0, 0);
+            put(world, "a", 1);
+            assertThat(codes(ok(plan(world)))).contains(StatusCode.PUSH_HAS_MARKERS);
+
+            move(world);
+
+            assertThat(batches(world)).filteredOn(RecordBatch::isControlBatch).hasSize(7);
+        });
+    }
+
+    @Test
+    void acceptedMarkersStandForGapsThatNoCleanerCanTake() {
+        simulate(Map.of("cleanup.policy", "compact"), world -> {
+            compactOneRecord(world);
+            world.nextTarget.cleaners.enable(false);
+            assertThat(refusal(plan(world))).contains(StatusCode.PUSH_NEEDS_CLEANER);
+
+            assertThat(codes(ok(world.to.push(TOPIC, Permit.ACCEPT_MARKERS)))).contains(StatusCode.PUSH_HAS_MARKERS);
+            world.awaitRelayed();
+
+            assertThat(batches(world)).anyMatch(RecordBatch::isControlBatch);
+        });
+    }
+
+    @Test
     void aLeadingGapBeforeRecordsThatAreTooYoungIsRefused() {
         simulate(Map.of("cleanup.policy", "compact", "min.compaction.lag.ms", "3600000"), world -> {
             world.log(0).appendCompacted(2, 0, 0);
@@ -210,16 +239,6 @@ class MovedTopicTest {
 
             assertThat(world.mirror.topic(TOPIC).push().stage()).isEqualTo(Push.Stage.SWEEPING);
             assertThat(world.next.log(TOPIC, 0).end).isLessThanOrEqualTo(5);
-        });
-    }
-
-    @Test
-    void gapsThatNoCleanerCanTakeAreRefused() {
-        simulate(Map.of("cleanup.policy", "compact"), world -> {
-            compactOneRecord(world);
-            world.nextTarget.cleaners.enable(false);
-
-            assertThat(refusal(plan(world))).contains(StatusCode.PUSH_NEEDS_CLEANER);
         });
     }
 

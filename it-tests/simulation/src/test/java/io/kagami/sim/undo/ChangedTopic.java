@@ -171,7 +171,12 @@ final class ChangedTopic {
             offsets.add(position == null ? -1 : position.offset());
         }
         Map<String, String> configs = new TreeMap<>(world.target.configs(name));
-        configs.keySet().retainAll(Set.of(POLICY, ManagedTopic.RETENTION_MS));
+        // Kafka ignores the retention of a topic that it only compacts, so a change of it is no mistake.
+        configs.keySet()
+                .retainAll(
+                        configs.getOrDefault(POLICY, "delete").contains("delete")
+                                ? Set.of(POLICY, ManagedTopic.RETENTION_MS)
+                                : Set.of(POLICY));
         return new State(rows, offsets, configs);
     }
 

@@ -78,7 +78,7 @@ class UndoDeleteRecordsTest {
 
     @ParameterizedTest
     @CsvSource({"delete,0,0,false", "delete,1,0,true", "compact,0,0,false", "compact,0,3,true", "delete,0,3,false"})
-    void thePreviewNamesATopicThatGetsEmptyRecords(String policy, int start, int gap, boolean named) {
+    void aTopicThatGetsEmptyRecordsNeedsItsConsumersStopped(String policy, int start, int gap, boolean named) {
         UndoWorld.simulate(1, world -> {
             world.target.cleaners.enable(true);
             world.source.create(TOPIC, 1);
@@ -93,8 +93,35 @@ class UndoDeleteRecordsTest {
             world.source.delete(TOPIC);
             world.mirror.run(SYNCS_MS);
 
+            world.vouched.clear();
             assertThat(codes(ok(world.undo(null, Permit.DRY_RUN))).contains(StatusCode.UNDO_PLACEHOLDERS))
                     .isEqualTo(named);
+            if (named) {
+                assertThat(refusal(world.undo())).containsExactly(StatusCode.UNDO_PLACEHOLDERS);
+                assertThat(world.source.topics).doesNotContainKey(TOPIC);
+                world.vouched.add(Permit.CONSUMERS_STOPPED);
+            }
+            assertThat(codes(ok(world.undo()))).contains(StatusCode.UNDONE);
+        });
+    }
+
+    @Test
+    void gapsBecomeMarkersOnlyIfTheOperatorAcceptsThat() {
+        UndoWorld.simulate(1, world -> {
+            world.target.cleaners.enable(false);
+            world.source.create(TOPIC, 1);
+            world.source.configs.put(TOPIC, new TreeMap<>(Map.of("cleanup.policy", "compact")));
+            world.write(0, 2);
+            world.log(0).appendCompacted(3, 0, 0);
+            world.write(0, 2);
+            world.mirror.startMirror();
+            world.mirror.run(SYNCS_MS);
+            world.source.delete(TOPIC);
+            world.mirror.run(SYNCS_MS);
+            world.vouched.clear();
+
+            assertThat(refusal(world.undo())).containsExactly(StatusCode.PUSH_NEEDS_CLEANER);
+            assertThat(codes(ok(world.undo(null, Permit.ACCEPT_MARKERS)))).contains(StatusCode.UNDONE);
         });
     }
 

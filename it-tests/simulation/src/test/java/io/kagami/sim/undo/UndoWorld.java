@@ -23,10 +23,12 @@ import io.kagami.sim.runtime.Threshold;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.World;
 import java.nio.charset.StandardCharsets;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -181,12 +183,17 @@ final class UndoWorld extends TargetWorld {
     }
 
     /** @param toTimeMs null for none */
+    /** What the operator confirms with each undo. */
+    final Set<Permit> vouched = EnumSet.of(Permit.CONSUMERS_STOPPED, Permit.ACCEPT_MARKERS);
+
     MirrorTopicsRequest request(String topics, Long toTimeMs, Permit... permits) {
         return new MirrorTopicsRequest(
                         MirrorWorld.MIRROR,
                         List.of(topics.split(",", -1)),
                         List.of(),
-                        Stream.of(permits).map(Permit::option).toList(),
+                        Stream.concat(vouched.stream(), Stream.of(permits))
+                                .map(Permit::option)
+                                .toList(),
                         "undo-" + ++commands,
                         timeoutMs,
                         null)

@@ -84,13 +84,9 @@ record DrainTies(MirrorContext mirror, PartitionLeaders leaders, Syncs syncs) {
         }
         Map<String, Set<String>> applications = new TreeMap<>();
         for (String topic : names.stream().filter(StreamsTopics::isChangelog).toList()) {
-            String name = mirror.config().prefix().strip(topic);
-            for (int end = name.indexOf('-'); end >= 0; end = name.indexOf('-', end + 1)) {
-                String group = name.substring(0, end);
-                if (inputs.containsKey(group)) {
-                    applications.computeIfAbsent(group, inputs::get).add(topic);
-                }
-            }
+            StreamsTopics.application(mirror.config().prefix().strip(topic), inputs::containsKey)
+                    .ifPresent(group ->
+                            applications.computeIfAbsent(group, inputs::get).add(topic));
         }
         return List.copyOf(applications.values());
     }

@@ -10,7 +10,6 @@ import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.core.FinalConfigs;
 import io.kagami.mirror.push.core.TargetConfigs;
-import io.kagami.mirror.push.core.Traces;
 import io.kagami.mirror.source.SourceSizes;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
@@ -18,6 +17,7 @@ import io.kagami.mirror.sync.configs.core.RetentionRules;
 import io.kagami.mirror.sync.configs.core.SourcePolicy;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.Traces;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -106,9 +106,11 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
                 if (inflated.contains(id) && bytes > limit.getAsLong()) {
                     throw new Halt(StatusCode.PUSH_EXCEEDS_RETENTION.of(id.partition(), bytes, limit.getAsLong()));
                 } else if (crowded.contains(id)) {
-                    traces(id).overflow(id.partition(), bytes, last).ifPresent(cause -> {
-                        throw new Halt(cause);
-                    });
+                    traces(id)
+                            .overflow(id.partition(), bytes, last.segmentBytes())
+                            .ifPresent(cause -> {
+                                throw new Halt(cause);
+                            });
                 }
             }
         });

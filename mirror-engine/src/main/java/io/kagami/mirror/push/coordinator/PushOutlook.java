@@ -2,9 +2,9 @@ package io.kagami.mirror.push.coordinator;
 
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.push.core.FinalConfigs;
-import io.kagami.mirror.push.core.Traces;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.Traces;
 import java.util.List;
 import java.util.Optional;
 
@@ -18,31 +18,32 @@ record PushOutlook(List<PushCalls.Outlook> partitions) {
         return partitions.stream().map(PushCalls.Outlook::traces).toList();
     }
 
-    boolean hasUnfilledGaps() {
-        return partitions.stream().anyMatch(PushCalls.Outlook::gaps);
+    /**
+     * Names a compacted topic whose gaps would become markers, unless the target is a Kagami.
+     *
+     * @param noFillers null if the target's cleaner can remove fillers
+     */
+    Optional<Notice> unfilledGaps(FinalConfigs last, TargetCleaner.Obstacle noFillers) {
+        return last.isCompacted()
+                        && !TargetCleaner.KAGAMI.equals(noFillers)
+                        && partitions.stream().anyMatch(PushCalls.Outlook::gaps)
+                ? Optional.of(
+                        StatusCode.PUSH_NEEDS_CLEANER.of(noFillers == null ? Traces.YOUNG_GAPS : noFillers.reason()))
+                : Optional.empty();
     }
 
     /** Names the first partition whose markers would take it above its size limit. */
     Optional<Notice> excess(FinalConfigs last) {
-        long limit = last.sizeLimit().orElse(Long.MAX_VALUE);
-        for (int number = 0; number < partitions.size(); number++) {
-            Traces traces = partitions.get(number).traces();
-            long bytes = partitions.get(number).sizeInBytes() + traces.surplusBytes();
-            if (traces.inflate(limit) && bytes > limit) {
-                return Optional.of(StatusCode.PUSH_EXCEEDS_RETENTION.of(number, bytes, limit));
-            }
-        }
-        return Optional.empty();
+        return first(Traces::excess, last.sizeLimit().orElse(Long.MAX_VALUE));
     }
 
     /** Names the first partition whose markers would overfill a segment. */
     Optional<Notice> overflow(FinalConfigs last) {
-        Optional<Notice> found = Optional.empty();
-        for (int number = 0; number < partitions.size() && found.isEmpty(); number++) {
-            Traces traces = partitions.get(number).traces();
-            found = traces.overflow(number, partitions.get(number).sizeInBytes() + traces.surplusBytes(), last);
-        }
-        return found;
+        return last.isCompacted() ? first(Traces::overflow, last.segmentBytes()) : Optional.empty();
+    }
+
+    private Optional<Notice> first(Traces.Check check, long limit) {
+        return check.first(traces(), number -> partitions.get(number).sizeInBytes(), limit);
     }
 
     /** Names a record from before {@code segment.bytes} was lowered. */

@@ -27,7 +27,6 @@ import io.kagami.mirror.push.core.TargetMemory.GroupPartition;
 import io.kagami.mirror.push.core.TargetMemory.Recreation;
 import io.kagami.mirror.push.core.TargetMemory.SavedOffset;
 import io.kagami.mirror.push.core.TargetMemory.SeenOffset;
-import io.kagami.mirror.push.core.Traces;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.mirror.sync.configs.core.DestinationConfigs;
@@ -39,6 +38,7 @@ import io.kagami.protocol.client.admin.MetadataCalls;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushCost;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.Traces;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -69,13 +69,14 @@ final class PushPlan {
             List.of(AclOperation.READ, AclOperation.WRITE, AclOperation.DESCRIBE_CONFIGS, AclOperation.ALTER_CONFIGS);
 
     /** @param undo whether the topic returns to what it was before a mistake, so that its new shape on the target need not stay */
-    record Options(boolean mayRecreate, boolean acceptsConfigs, boolean undo) {}
+    record Options(boolean mayRecreate, boolean acceptsConfigs, boolean acceptsMarkers, boolean undo) {}
 
     private final PushPeers peers;
     private final LocalTopic local;
     private final Topic target;
     private final boolean mayRecreate;
     private final boolean acceptsConfigs;
+    private final boolean acceptsMarkers;
     private final boolean undo;
 
     /** The topic's last push, if it had this target topic. */
@@ -112,6 +113,7 @@ final class PushPlan {
         this.target = target;
         this.mayRecreate = options.mayRecreate();
         this.acceptsConfigs = options.acceptsConfigs();
+        this.acceptsMarkers = options.acceptsMarkers();
         this.undo = options.undo();
         this.earlier = peers.mirror()
                 .pushes()
@@ -569,16 +571,15 @@ final class PushPlan {
                 .thenCompose(outlook -> {
                     traces = outlook.traces();
                     notices.addAll(Traces.notices(traces));
-                    outlook.excess(last).ifPresent((acceptsConfigs ? notices : refusals)::add);
                     outlook.oversize(last).ifPresent(refusals::add);
-                    if (outlook.hasUnfilledGaps() && needsFillers(last)) {
-                        refusals.add(StatusCode.PUSH_NEEDS_CLEANER.of(
-                                noFillers == null
-                                        ? "the records beside them are younger than min.compaction.lag.ms"
-                                        : noFillers.reason()));
-                    } else if (!TargetCleaner.KAGAMI.equals(noFillers)) {
-                        outlook.overflow(last).ifPresent(refusals::add);
-                    }
+                    outlook.unfilledGaps(last, noFillers)
+                            .filter(cause -> needsFillers())
+                            .ifPresentOrElse(refusals::add, () -> {
+                                outlook.excess(last).ifPresent((acceptsConfigs ? notices : refusals)::add);
+                                outlook.overflow(last)
+                                        .filter(cause -> !TargetCleaner.KAGAMI.equals(noFillers))
+                                        .ifPresent(refusals::add);
+                            });
                     return trial().run(configs());
                 })
                 .thenAccept(passed -> {
@@ -594,9 +595,9 @@ final class PushPlan {
         return Math.max(origin.startOffset(), origin.fillOffset());
     }
 
-    /** Every other push follows a stop, whose offset becomes a marker anyway. */
-    private boolean needsFillers(FinalConfigs last) {
-        return peers.mirror().isBuffer() && last.isCompacted() && !TargetCleaner.KAGAMI.equals(noFillers);
+    /** A push that continues a log begins with the marker of a stop anyway. An undo has checked this before it has stopped the topic. */
+    private boolean needsFillers() {
+        return !acceptsMarkers && !undo && (recreates || logs.stream().allMatch(TargetLog::isEmpty));
     }
 
     private void addCosts() {

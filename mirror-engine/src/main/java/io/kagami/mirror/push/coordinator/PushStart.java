@@ -29,6 +29,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
@@ -65,9 +66,7 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
     }
 
     private CompletableFuture<TopicResult> plan(boolean recreate) {
-        return retry(() -> peers.topics()
-                        .describe(local.name())
-                        .thenCompose(target -> plan(target, recreate, acceptsConfigs())))
+        return retry(() -> peers.topics().describe(local.name()).thenCompose(target -> plan(target, recreate, false)))
                 .thenCompose(plan -> {
                     if (plan.isRefused() || operation.request().isDryRun()) {
                         return completedFuture(plan.result());
@@ -86,15 +85,18 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
                 });
     }
 
-    private CompletableFuture<PushPlan> plan(Topic target, boolean recreate, boolean acceptsConfigs) {
+    /** @param passed whether an earlier plan of this command has judged the result */
+    private CompletableFuture<PushPlan> plan(Topic target, boolean recreate, boolean passed) {
+        Set<Permit> permits = operation.request().selection().permits();
         return PushPlan.of(
                 peers,
                 local,
                 target,
                 new PushPlan.Options(
                         recreate,
-                        acceptsConfigs,
-                        operation.request().selection().permits().contains(Permit.UNDO)),
+                        passed || permits.contains(Permit.ACCEPT_CONFIG),
+                        passed || permits.contains(Permit.ACCEPT_MARKERS),
+                        permits.contains(Permit.UNDO)),
                 new OriginCheck(peers, local, named));
     }
 
@@ -266,10 +268,6 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local, boolean
             return peers.remember(local.topicId(), peers.memory(local.name()).withRecreation(saved))
                     .thenRun(() -> plan.onSaved(saved));
         });
-    }
-
-    private boolean acceptsConfigs() {
-        return operation.request().selection().permits().contains(Permit.ACCEPT_CONFIG);
     }
 
     /** Gives a topic that another client has created the planned configs, and fails if it has too few replicas. */

@@ -50,10 +50,7 @@ record TargetWriters(PushPeers peers, LocalTopic local, Uuid targetId) {
                     }
                     WriteHistory history = read.histories().get(local.name());
                     history.ignore(this::isOwn);
-                    TopicUse use = new TopicUse(0);
-                    use.onEnds(ends, false, 0, 0);
-                    use.onHistory(history, 0);
-                    return new Found(history.writers(RECENT_MS), use.producers(true));
+                    return new Found(history.writers(RECENT_MS), history.producers());
                 });
     }
 

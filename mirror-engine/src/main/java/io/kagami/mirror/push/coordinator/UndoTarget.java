@@ -78,7 +78,7 @@ public final class UndoTarget {
     }
 
     /** Completes with the cost of the push, or fails with a {@link Halt}. */
-    public CompletableFuture<PushCost> check(LocalTopic local, State state) {
+    public CompletableFuture<PushCost> check(LocalTopic local, State state, boolean acceptsMarkers) {
         DestinationConfigs own = peers.localConfigs(local.name());
         TargetConfigs configs = state.configs();
         List<String> conflicts = conflicts(new FinalConfigs(configs, own, false).shorterRetention());
@@ -104,10 +104,10 @@ public final class UndoTarget {
                 .thenAccept(UndoTarget::refuse)
                 .thenCompose(allowed -> groups.otherTypes())
                 .thenAccept(UndoTarget::refuse)
-                .thenCompose(accepted -> checkPush(local, state));
+                .thenCompose(accepted -> checkPush(local, state, acceptsMarkers));
     }
 
-    private CompletableFuture<PushCost> checkPush(LocalTopic local, State state) {
+    private CompletableFuture<PushCost> checkPush(LocalTopic local, State state, boolean acceptsMarkers) {
         DestinationConfigs own = peers.localConfigs(local.name());
         Topic topic = state.topic();
         TargetConfigs configs =
@@ -120,24 +120,24 @@ public final class UndoTarget {
                 new TargetTopics.Template(topic.exists() ? topic.replicas() : -1, configs));
         Map<String, String> retention = retention(state.configs(), own);
         PushConfigs sweeping = new PushConfigs(last, PushConfigs.sealBytes(last));
-        return new TargetCleaner(peers)
-                .obstacle(trial, sweeping, !topic.exists())
-                .thenCompose(noFillers -> peers.outlook(
-                                local, id -> 0, retention, noFillers.isEmpty() ? last.compactionLagMs() : -1)
-                        .thenCompose(outlook -> {
-                            refuse(outlook.excess(last)
-                                    .or(() -> outlook.oversize(last))
-                                    .or(() -> outlook.overflow(last)));
-                            return trial.run((noFillers.isEmpty() ? sweeping : new PushConfigs(last, 0))
-                                    .after(outlook.traces()));
-                        })
-                        .thenCompose(fits -> peers.flow()
-                                .each(
-                                        peers.mirror().partitionsOf(local),
-                                        PushPeers.PARTITIONS_AT_ONCE,
-                                        id -> peers.atLeader(
-                                                id, leader -> leader.estimate(id, retention, noFillers.isEmpty()))))
-                        .thenApply(costs -> costs.stream().reduce(PushCost.NONE, PushCost::plus)));
+        return new TargetCleaner(peers).obstacle(trial, sweeping, true).thenCompose(noFillers -> peers.outlook(
+                        local, id -> 0, retention, noFillers.isEmpty() ? last.compactionLagMs() : -1)
+                .thenCompose(outlook -> {
+                    refuse(outlook.unfilledGaps(last, noFillers.orElse(null))
+                            .filter(cause -> !acceptsMarkers)
+                            .or(() -> outlook.excess(last))
+                            .or(() -> outlook.oversize(last))
+                            .or(() -> outlook.overflow(last)));
+                    return trial.run(
+                            (noFillers.isEmpty() ? sweeping : new PushConfigs(last, 0)).after(outlook.traces()));
+                })
+                .thenCompose(fits -> peers.flow()
+                        .each(
+                                peers.mirror().partitionsOf(local),
+                                PushPeers.PARTITIONS_AT_ONCE,
+                                id -> peers.atLeader(
+                                        id, leader -> leader.estimate(id, retention, noFillers.isEmpty()))))
+                .thenApply(costs -> costs.stream().reduce(PushCost.NONE, PushCost::plus)));
     }
 
     private static void refuse(Optional<Notice> cause) {

@@ -15,6 +15,7 @@ import static io.kagami.mirror.push.core.TargetConfigs.TIMESTAMP_TYPE;
 import static io.kagami.mirror.push.core.TargetConfigs.TOMBSTONE_MS;
 
 import io.kagami.mirror.sync.configs.core.UnsyncedConfigs;
+import io.kagami.protocol.status.Traces;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,7 @@
 package io.kagami.mirror.push.core;
 
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.Traces;
 import java.util.Objects;
 
 /**

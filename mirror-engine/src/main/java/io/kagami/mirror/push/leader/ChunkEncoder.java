@@ -3,13 +3,13 @@ package io.kagami.mirror.push.leader;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
-import io.kagami.mirror.push.core.Traces;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.MalformedRecords;
 import io.kagami.protocol.records.PlainBatches;
 import io.kagami.protocol.records.RecordCursor;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.Traces;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -172,6 +172,11 @@ final class ChunkEncoder {
                             new Batches(List.of(), markers.endOffset()), from, markers.endOffset(), markers.count()));
         }
         Batches batches = Batches.read(log, filling.readOffset(from), readBytes, this::input);
+        if (from == log.view().startOffset()
+                && filling.mayBeginAt(from)
+                && Holes.needsMarkers(batches, from, log.pushableOffset())) {
+            return encode(batches, from, limits, Filling.markersBelow(filling.limit()));
+        }
         long next = batches.nextOffset();
         // The last record before a gap must not be written before the fillers begin, because a padding may need it.
         return filling.mayBeginAt(next)

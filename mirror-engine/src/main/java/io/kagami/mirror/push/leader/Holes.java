@@ -98,6 +98,19 @@ record Holes(long count, long runs, long gaps, long gapRuns) {
         return new Holes(count + to - expected, runs + (expected < to ? 1 : 0), 0, 0);
     }
 
+    /**
+     * Whether the log from this offset on had transactions, and has a record only at its last offset. That record must roll the segment of a sweep, which
+     * would then be left empty. Kafka's search by time finds nothing behind such a segment, so the holes become markers.
+     */
+    static boolean needsMarkers(Batches batches, long from, long end) {
+        if (batches.nextOffset() < end
+                || batches.all().stream().noneMatch(batch -> batch.view().control())) {
+            return false;
+        }
+        Neighbor first = firstRecord(batches, from, end);
+        return first != null && first.offset() > from && first.offset() == end - 1;
+    }
+
     /** A visible record beside a run of holes. */
     record Neighbor(long offset, int contentBytes) {}
 

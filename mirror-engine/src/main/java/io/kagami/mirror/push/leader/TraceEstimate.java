@@ -3,12 +3,11 @@ package io.kagami.mirror.push.leader;
 import io.kagami.log.core.ControlRecord;
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
-import io.kagami.mirror.push.core.Traces;
 import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.status.Traces;
 
 /** Finds the {@link Traces} that a push leaves on the target. */
 final class TraceEstimate {
-    static final int MARKER_BYTES = 78;
 
     private static final int SAMPLES = 16;
     private static final int SAMPLE_BYTES = 256 << 10;
@@ -39,7 +38,7 @@ final class TraceEstimate {
                 markers > 0,
                 markers > stops,
                 appendTimes,
-                markers == 0 ? 0 : markers * MARKER_BYTES - replacedBytes);
+                markers == 0 ? 0 : markers * Traces.MARKER_BYTES - replacedBytes);
     }
 
     /**
@@ -58,14 +57,16 @@ final class TraceEstimate {
             Batches read = Batches.await(log, offset, SAMPLE_BYTES);
             long next = Math.max(read.nextOffset(), offset + (end - offset) / left);
             long gap = Holes.lastGap(read, offset, read.nextOffset());
-            long unfilled =
-                    Math.max(offset, Holes.lastGap(read, offset, Math.min(read.nextOffset(), fillableOffset)) + 1);
+            boolean marks = offset == log.view().startOffset() && Holes.needsMarkers(read, offset, end);
+            long unfilled = marks
+                    ? offset
+                    : Math.max(offset, Holes.lastGap(read, offset, Math.min(read.nextOffset(), fillableOffset)) + 1);
             Holes holes = Holes.exact(read, unfilled);
             // A single run, such as a failover leaves, says nothing about the unread offsets.
             double weight = holes.runs() > 1 ? (double) (next - offset) / (read.nextOffset() - offset) : 1;
             sum = sum.plus(of(read, offset, read.nextOffset(), 0))
                     .plus(of(read, unfilled, read.nextOffset(), holes.count()).scaled(weight));
-            gaps |= gap >= unfilled;
+            gaps |= gap >= unfilled && !marks;
             for (Batches.Batch batch : read.all()) {
                 if (batch.visible() && batch.view().magic() >= 2) {
                     recordBytes = Math.max(recordBytes, batch.view().sizeInBytes() / Batching.records(batch.view()));

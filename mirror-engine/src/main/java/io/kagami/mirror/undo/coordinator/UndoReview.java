@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.loop.Halt;
@@ -109,7 +110,7 @@ final class UndoReview {
     }
 
     private CompletableFuture<?> findPast(List<String> names) {
-        if (!request.selection().permits().contains(Permit.TO_POINT) || names.isEmpty()) {
+        if (!has(Permit.TO_POINT) || names.isEmpty()) {
             return completedFuture(null);
         }
         List<String> all = mirror.cluster().topicsOf(mirror.name()).stream()
@@ -137,7 +138,7 @@ final class UndoReview {
 
     /** A relative time moves, so a repeated command could otherwise return the records that its first run has removed. */
     private CompletableFuture<?> refuseReversals(List<String> names) {
-        return past == null || request.selection().permits().contains(Permit.FORCE)
+        return past == null || has(Permit.FORCE)
                 ? completedFuture(null)
                 : context.retry(mirror.ledger()::entriesWithFiles).thenAccept(entries -> entries.stream()
                         .map(LossLedger.FileEntry::entry)
@@ -153,7 +154,7 @@ final class UndoReview {
                 .filter(other -> !selected.contains(other)
                         && !Collections.disjoint(producers.get(other), producers.getOrDefault(name, Set.of())))
                 .toList();
-        return request.selection().permits().contains(Permit.FORCE)
+        return has(Permit.FORCE)
                 ? Optional.empty()
                 : TopicResults.naming(StatusCode.UNDO_SHARES_TRANSACTIONS, others).stream()
                         .findAny();
@@ -206,13 +207,30 @@ final class UndoReview {
         }
         review.requirePossible();
         return context.target()
-                .check(review.topic(), review.source())
+                .check(review.topic(), review.source(), has(Permit.ACCEPT_MARKERS))
                 .thenCompose(cost -> {
                     if (past == null && review.mistake().isEmpty() && !review.lacksRetained(cost.leading())) {
                         throw new Halt(StatusCode.UNDO_NOTHING.of());
                     }
                     return new UndoPreview(context, review, review.plan(request.toTimeMs())).notices(cost);
                 })
-                .thenAccept(found -> notices.put(review.topic().name(), found));
+                .thenAccept(found -> {
+                    requireNoReaders(found);
+                    notices.put(review.topic().name(), found);
+                });
+    }
+
+    /** Kafka neither shows a consumer without a group, nor can it hide the empty records from one. So only the operator can rule it out. */
+    private void requireNoReaders(List<Notice> preview) {
+        if (preview.stream().anyMatch(notice -> notice.is(StatusCode.UNDO_PLACEHOLDERS))
+                && !request.isDryRun()
+                && !has(Permit.CONSUMERS_STOPPED)
+                && mirror.cluster().supports(Feature.FORMAT_11)) {
+            throw new Halt(StatusCode.UNDO_PLACEHOLDERS.of());
+        }
+    }
+
+    private boolean has(Permit permit) {
+        return request.selection().permits().contains(permit);
     }
 }

@@ -1,10 +1,9 @@
-package io.kagami.mirror.push.core;
+package io.kagami.protocol.status;
 
 import io.kagami.protocol.Printable;
-import io.kagami.protocol.status.Notice;
-import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntToLongFunction;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -22,6 +21,11 @@ import java.util.stream.Stream;
 public record Traces(boolean continued, boolean marked, boolean transactions, boolean appendTimes, long surplusBytes) {
     public static final Traces NONE = new Traces(false, false, false, false, 0);
 
+    public static final int MARKER_BYTES = 78;
+
+    /** Why gaps become markers although the target's cleaner works. */
+    public static final String YOUNG_GAPS = "the records beside them are younger than min.compaction.lag.ms";
+
     /** Kafka keeps up to a segment more than its limit, so it is no more exact itself. */
     private static final int TOLERATED_DIVISOR = 100;
 
@@ -29,6 +33,24 @@ public record Traces(boolean continued, boolean marked, boolean transactions, bo
     private static final long FETCH_BYTES_MAX = 10 << 20;
 
     private static final int PARTITIONS_NAMED = 20;
+
+    /** Compares a partition's size on the target with one of its limits. */
+    public interface Check {
+        Optional<Notice> of(Traces traces, int partition, long bytes, long limit);
+
+        /** @param sourceBytes by partition, its size without the surplus */
+        default Optional<Notice> first(List<Traces> partitions, IntToLongFunction sourceBytes, long limit) {
+            return IntStream.range(0, partitions.size())
+                    .mapToObj(number -> of(
+                            partitions.get(number),
+                            number,
+                            sourceBytes.applyAsLong(number)
+                                    + partitions.get(number).surplusBytes(),
+                            limit))
+                    .flatMap(Optional::stream)
+                    .findFirst();
+        }
+    }
 
     public Traces plus(Traces other) {
         return new Traces(
@@ -53,15 +75,26 @@ public record Traces(boolean continued, boolean marked, boolean transactions, bo
     }
 
     /**
+     * Names a partition whose markers take it above its {@code retention.bytes}.
+     *
+     * @param bytes the partition's size on the target
+     */
+    public Optional<Notice> excess(int partition, long bytes, long limit) {
+        return inflate(limit) && bytes > limit
+                ? Optional.of(StatusCode.PUSH_EXCEEDS_RETENTION.of(partition, bytes, limit))
+                : Optional.empty();
+    }
+
+    /**
      * Names a compacted partition whose markers roll a segment that its records would not, which gives the cleaner their updates. Also one with so small
      * segments that a follower fetches a whole one, because the cleaner makes each marker larger, and a full segment too large.
      *
      * @param bytes the partition's size on the target
+     * @param limit its {@code segment.bytes}
      */
-    public Optional<Notice> overflow(int partition, long bytes, FinalConfigs last) {
-        long limit = last.segmentBytes();
+    public Optional<Notice> overflow(int partition, long bytes, long limit) {
         boolean rolls = bytes - surplusBytes <= limit;
-        return last.isCompacted() && inflate(limit) && bytes > limit && (rolls || limit < FETCH_BYTES_MAX)
+        return inflate(limit) && bytes > limit && (rolls || limit < FETCH_BYTES_MAX)
                 ? Optional.of(StatusCode.PUSH_EXCEEDS_SEGMENT.of(
                         partition, limit, rolls || bytes < FETCH_BYTES_MAX ? bytes : FETCH_BYTES_MAX))
                 : Optional.empty();
