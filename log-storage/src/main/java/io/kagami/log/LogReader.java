@@ -3,6 +3,7 @@ package io.kagami.log;
 import io.kagami.log.core.BatchHeader;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -173,6 +174,26 @@ public record LogReader(Supplier<? extends LogView> views, Check check, int byte
     public static OptionalLong offsetAtOrAfter(LogView view, long timestampMs) {
         try (LogSlice found = view.batchAtOrAfter(timestampMs).orElse(null)) {
             return found == null ? OptionalLong.empty() : OptionalLong.of(found.firstBatchOffset());
+        }
+    }
+
+    /**
+     * The offset below which the timestamps prove that the records are older than this time. Kafka dates records without one by its own files, so a range
+     * that begins or ends with such a batch proves nothing.
+     */
+    public static long expiredOffset(LogView view, long timestampMs) {
+        long young = offsetAtOrAfter(view, timestampMs).orElse(view.endOffset());
+        long first = Math.max(view.startOffset(), view.localStartOffset());
+        return first < young && (isUndated(view, first) || isUndated(view, young - 1)) ? view.startOffset() : young;
+    }
+
+    private static boolean isUndated(LogView view, long offset) {
+        try {
+            return batchAt(view, offset)
+                    .filter(batch -> BatchHeader.maxTimestamp(batch, 0) < 0)
+                    .isPresent();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

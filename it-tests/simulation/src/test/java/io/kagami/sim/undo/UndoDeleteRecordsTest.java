@@ -16,6 +16,9 @@ import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.undo.UndoWorld.Snapshot;
 import java.util.Map;
 import java.util.TreeMap;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -102,6 +105,33 @@ class UndoDeleteRecordsTest {
                 world.vouched.add(Permit.CONSUMERS_STOPPED);
             }
             assertThat(codes(ok(world.undo()))).contains(StatusCode.UNDONE);
+        });
+    }
+
+    /** Kafka dates such records by its files, so its retention of a week does not explain their loss. */
+    @ParameterizedTest
+    @CsvSource({"0,true", "2,true", "0,false"})
+    void recordsWithoutATimestampAreNotTakenForExpired(int oldRecords, boolean byRetention) {
+        UndoWorld.simulate(1, world -> {
+            world.source.create(TOPIC, 1);
+            world.source.configs.put(TOPIC, new TreeMap<>(Map.of("retention.ms", "604800000")));
+            for (int record = 0; record < 5; record++) {
+                world.log(0)
+                        .putReplicated(MemoryRecords.withRecords(
+                                Compression.NONE, new SimpleRecord(record < oldRecords ? 1 : -1, null, new byte[1])));
+            }
+            world.source.groups.commit(GROUP, TOPIC, 0, 0, -1);
+            world.mirror.startMirror();
+            world.mirror.run(SYNCS_MS);
+            if (byRetention) {
+                world.source.configs.get(TOPIC).put("retention.ms", "1");
+            }
+            world.log(0).trim(5);
+            world.mirror.run(2 * SYNCS_MS);
+
+            ok(world.undo());
+
+            assertThat(world.onSource(0)).containsKeys(2L, 3L, 4L);
         });
     }
 

@@ -51,7 +51,7 @@ record ExpiryCheck(LeaderContext mirror, SourceCluster source, RecopyCheck.Log l
         if (keptFromMs < 0 || !hasMirrored(view)) {
             return false;
         }
-        return LogReader.offsetAtOrAfter(view, keptFromMs).orElse(view.endOffset()) > view.startOffset();
+        return LogReader.expiredOffset(view, keptFromMs) > view.startOffset();
     }
 
     private boolean hasMirrored(LogView view) {

@@ -43,8 +43,9 @@ public final class RemovalCounter {
     /** @param sourceStart the log start offset that the log would follow */
     public RemovalCount count(LeaderLog log, long sourceStart) {
         LogView view = log.view();
-        long startOffset =
-                Math.min(log.lastStableOffset(), Math.max(sourceStart, hasPolicy("delete") ? retainedOffset(view) : 0));
+        long startOffset = Math.min(
+                log.lastStableOffset(),
+                Math.max(sourceStart, hasPolicy("delete") ? Math.max(bySize(view), byTime(view)) : 0));
         long lagMs = number("min.compaction.lag.ms");
         long compactedEnd = !hasPolicy("compact") ? 0 : lagMs == 0 ? view.endOffset() : youngerThan(view, lagMs);
         Scan scan = new Scan(view, startOffset, Math.max(startOffset, Math.min(compactedEnd, log.lastStableOffset())));
@@ -57,12 +58,18 @@ public final class RemovalCounter {
         return new RemovalCount(scan.records + unread - survivors, unread == 0 && !scan.overflowed);
     }
 
-    /** The first offset that retention keeps with these configs. Without any, it is the log start offset. */
+    /** The offset below which retention certainly keeps nothing with these configs. Without any, it is the log start offset. */
     public static long retainedOffset(LogView view, Map<String, String> configs, long nowMs) {
         RemovalCounter counter = new RemovalCounter(configs, nowMs);
-        return configs.isEmpty() || !counter.hasPolicy("delete")
-                ? view.startOffset()
-                : Math.max(view.startOffset(), counter.retainedOffset(view));
+        if (configs.isEmpty() || !counter.hasPolicy("delete")) {
+            return view.startOffset();
+        }
+        long ageMs = counter.number("retention.ms");
+        return Math.max(
+                counter.bySize(view),
+                ageMs < 0
+                        ? 0
+                        : NotLocalException.await(() -> LogReader.expiredOffset(view, Math.max(0, nowMs - ageMs))));
     }
 
     private boolean hasPolicy(String policy) {
@@ -73,7 +80,7 @@ public final class RemovalCounter {
         return Long.parseLong(configs.get(key));
     }
 
-    private long retainedOffset(LogView view) {
+    private long bySize(LogView view) {
         long bytes = number("retention.bytes");
         long low = view.startOffset();
         long high = bytes < 0 ? low : view.endOffset();
@@ -86,8 +93,14 @@ public final class RemovalCounter {
             }
         }
         long limit = low;
-        long bySize = limit == view.startOffset() ? limit : NotLocalException.await(() -> view.endIfTruncated(limit));
-        return number("retention.ms") < 0 ? bySize : Math.max(bySize, youngerThan(view, number("retention.ms")));
+        return limit == view.startOffset()
+                ? limit
+                : Math.max(view.startOffset(), NotLocalException.await(() -> view.endIfTruncated(limit)));
+    }
+
+    /** Records without a timestamp may have any age. */
+    private long byTime(LogView view) {
+        return number("retention.ms") < 0 ? 0 : youngerThan(view, number("retention.ms"));
     }
 
     private long youngerThan(LogView view, long ageMs) {

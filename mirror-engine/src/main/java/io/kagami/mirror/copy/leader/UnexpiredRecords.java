@@ -44,8 +44,7 @@ record UnexpiredRecords(LeaderContext mirror, Deletion deletion, SourceRetention
         if (keptFromMs >= 0) {
             first = Math.max(
                     first,
-                    NotLocalException.await(() -> LogReader.offsetAtOrAfter(view, keptFromMs))
-                            .orElse(endIn(view)));
+                    Math.min(endIn(view), NotLocalException.await(() -> LogReader.expiredOffset(view, keptFromMs))));
         }
         AtomicBoolean found = new AtomicBoolean();
         new LogHeaders(SLICE_BYTES).readAll(view, first, endIn(view), (header, at, control) -> {
@@ -73,7 +72,11 @@ record UnexpiredRecords(LeaderContext mirror, Deletion deletion, SourceRetention
                     unavailable -> mirror.pushes().retained().read(holder, deletion.id(), copy.pushId(), lastOffset));
         }
         return read.thenApply(batches -> !batches.hasRemaining()
-                || (BatchHeader.maxTimestamp(batches, batches.position()) >= keptFromMs
+                || (!isOlder(BatchHeader.maxTimestamp(batches, batches.position()), keptFromMs)
                         && (fromOffset < lastOffset || !BatchHeader.control(batches, batches.position()))));
+    }
+
+    private static boolean isOlder(long timestampMs, long keptFromMs) {
+        return timestampMs >= 0 && timestampMs < keptFromMs;
     }
 }

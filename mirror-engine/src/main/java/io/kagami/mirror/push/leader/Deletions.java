@@ -65,6 +65,7 @@ record Deletions(int partition, DestinationConfigs configs, boolean buffer, long
         if (retentionMs < 0) {
             return false;
         }
-        return LogReader.offsetAtOrAfter(local.view(), nowMs - retentionMs).orElse(offset) >= offset;
+        return LogReader.expiredOffset(local.view(), Math.max(0, nowMs - retentionMs))
+                >= Math.min(offset, local.view().endOffset());
     }
 }
