@@ -198,7 +198,8 @@ class FillerTest {
             world.target.cleaners.enable(false);
 
             assertThat(refusal(world.operator.push(TOPIC))).contains(StatusCode.PUSH_FILLERS_UNSWEPT);
-            assertThat(codes(ok(world.operator.push(TOPIC, Permit.RECREATE))))
+            assertThat(refusal(world.operator.push(TOPIC, Permit.RECREATE))).contains(StatusCode.PUSH_NEEDS_CLEANER);
+            assertThat(codes(ok(world.operator.push(TOPIC, Permit.RECREATE, Permit.ACCEPT_MARKERS))))
                     .contains(StatusCode.PUSH_NO_FILLERS, StatusCode.PUSH_HOLES)
                     .doesNotContain(StatusCode.PUSH_SALVAGED);
             assertThat(push(world).target().sealBytes()).isZero();
@@ -216,12 +217,13 @@ class FillerTest {
     @Test
     void gapsAmongRecordsThatAreTooYoungToCompactGetMarkers() {
         simulate(1, Map.of("min.compaction.lag.ms", "600000"), world -> assertThat(
-                        codes(ok(world.operator.push(TOPIC, Permit.DRY_RUN))))
+                        codes(ok(world.operator.push(TOPIC, Permit.DRY_RUN, Permit.ACCEPT_MARKERS))))
                 .contains(StatusCode.PUSH_HAS_MARKERS));
     }
 
     private static void assertPlansMarkers(PushWorld world) {
-        assertThat(codes(ok(world.operator.push(TOPIC, Permit.DRY_RUN))))
+        assertThat(refusal(world.operator.push(TOPIC))).contains(StatusCode.PUSH_NEEDS_CLEANER);
+        assertThat(codes(ok(world.operator.push(TOPIC, Permit.DRY_RUN, Permit.ACCEPT_MARKERS))))
                 .contains(StatusCode.PUSH_NO_FILLERS, StatusCode.PUSH_HOLES)
                 .doesNotContain(StatusCode.PUSH_FILLERS);
     }

@@ -195,7 +195,7 @@ class PushTest {
                 log.lead(leader, 1);
                 return fault;
             });
-            ok(world.operator.push(TOPIC));
+            ok(world.operator.push(TOPIC, Permit.ACCEPT_MARKERS));
             assertThat(codes(world.awaitPushed())).containsExactly(StatusCode.PUSH_DIFFERS);
             assertThat(refusal(world.operator.recover(TOPIC))).contains(StatusCode.PUSH_DIFFERS);
         });
@@ -265,7 +265,7 @@ class PushTest {
             }
 
             assertThat(refusal(world.operator.push(TOPIC))).contains(StatusCode.PUSH_UNVERIFIABLE);
-            ok(world.operator.push(TOPIC, Permit.RECREATE));
+            ok(world.operator.push(TOPIC, Permit.RECREATE, Permit.ACCEPT_MARKERS));
             assertThat(world.awaitPushed()).isEmpty();
         });
     }

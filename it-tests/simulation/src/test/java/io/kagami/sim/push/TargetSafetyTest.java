@@ -177,8 +177,9 @@ class TargetSafetyTest {
             world.mirror.awaitEqual();
             world.drain();
             world.source.topics.clear();
-            assertThat(refusal(world.operator.push(TOPIC))).contains(StatusCode.PUSH_EXCEEDS_RETENTION);
-            ok(world.operator.push(TOPIC, Permit.ACCEPT_CONFIG));
+            assertThat(refusal(world.operator.push(TOPIC, Permit.ACCEPT_MARKERS)))
+                    .contains(StatusCode.PUSH_EXCEEDS_RETENTION);
+            ok(world.operator.push(TOPIC, Permit.ACCEPT_MARKERS, Permit.ACCEPT_CONFIG));
             assertThat(refusal(world.operator.handOver(TOPIC, HANDOVER_MS)))
                     .contains(StatusCode.PUSH_EXCEEDS_RETENTION);
             world.mirror.setTopicConfig(TOPIC, "retention.bytes", "50000");
