@@ -39,7 +39,7 @@ final class Decisions {
         List<Mistake> mistakes = make("undo");
         // The command refuses to begin without the node that has a salvage file.
         faults.strikeAfter(random.nextInt(15_000, 40_000));
-        commands.mirrors("undo", "--topics", names(mistakes), "--yes");
+        commands.mirrors("undo", "--topics", names(mistakes), "--yes", "--consumers-stopped");
         faults.heal();
         awaitReady(mistakes);
         mistakes.forEach(Mistake::checkBoth);

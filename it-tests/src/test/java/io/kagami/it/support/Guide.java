@@ -47,7 +47,8 @@ public record Guide(String page) {
 
     /** A test has no terminal in which to confirm an accept. */
     public static String confirmed(String command) {
-        return command.replace("kagami mirrors accept ", "kagami mirrors accept --yes ");
+        return command.replace("kagami mirrors accept ", "kagami mirrors accept --yes ")
+                .replace("kagami mirrors undo ", "kagami mirrors undo --consumers-stopped ");
     }
 
     private String text() {
