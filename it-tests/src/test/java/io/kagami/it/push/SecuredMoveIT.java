@@ -120,7 +120,7 @@ class SecuredMoveIT {
 
             Path key = dir.resolve("move/buffer/mirror-secrets.key");
             assertThat(key).doesNotExist();
-            try (RunningMove again = move(List.of("--finish", "--json"))) {
+            try (RunningMove again = move(List.of("--finish"))) {
                 again.awaitExit(0, "FINISHED");
             }
             assertThat(key).doesNotExist();
