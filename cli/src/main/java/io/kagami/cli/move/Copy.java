@@ -45,6 +45,7 @@ final class Copy {
     private final SourceReader source;
     private final Admission admission;
     private final Finish finish;
+    private final LateRecords late;
     private final Set<Finding> reported = new HashSet<>();
     private final Set<String> everCaughtUp = new HashSet<>();
     private final List<Finding> lasting = new ArrayList<>();
@@ -83,6 +84,7 @@ final class Copy {
         this.source = new SourceReader(move.source());
         this.admission = new Admission(move, request);
         this.finish = new Finish(move, source, request);
+        this.late = new LateRecords(move, source);
         this.finishing = request.finish();
         this.reportedGaps =
                 gaps(state.topicsIn(Stage.COPYING)).stream().map(Finding::topic).toList();
@@ -161,6 +163,9 @@ final class Copy {
         remainingMs = reading.remainingMs();
         retryOnce(topics);
         List<Finding> failures = failures(topics);
+        if (late.giveUp(failures, topics)) {
+            return Optional.empty();
+        }
         Set<String> failed = failures.stream().map(Finding::topic).collect(Collectors.toSet());
         move.screen().warn(failures.stream().filter(reported::add).toList());
         prefer(open, failed);
@@ -352,7 +357,7 @@ final class Copy {
                 state.topicsIn(Stage.FINISHED).stream().filter(scope).toList();
         source.readAll();
         if (finishing
-                && finish.reopen(
+                && awaitsLateRecords(
                         Stream.concat(handedOver.stream(), earlier.stream()).toList())) {
             return Optional.empty();
         }
@@ -384,6 +389,25 @@ final class Copy {
                 failures.isEmpty()
                         ? move.outcome(State.FINISHED, finished, plan, Users.NONE, List.of())
                         : failed(failures));
+    }
+
+    /** A topic keeps its receipt and its configs until its forgotten producer has stopped, so it is open only for a moment. */
+    private boolean awaitsLateRecords(List<String> topics) {
+        List<String> found = late.find(topics);
+        if (found.isEmpty()) {
+            return false;
+        }
+        Users users = source.users(found, !request.force());
+        List<String> idle = found.stream()
+                .filter(name -> source.watch().isIdle(List.of(name), !request.force()))
+                .toList();
+        if (!idle.isEmpty()) {
+            late.reopen(idle);
+            return true;
+        }
+        move.screen().awaiting(users);
+        waitingSinceMs = Objects.requireNonNullElse(waitingSinceMs, Pauses.nowMs());
+        return !isOverdue(waitingSinceMs);
     }
 
     private boolean isOverdue(long sinceMs) {

@@ -2,8 +2,6 @@ package io.kagami.cli.move;
 
 import io.kagami.cli.move.Finding.Code;
 import io.kagami.cli.move.Finding.Fix;
-import io.kagami.cli.move.MoveState.Stage;
-import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Offsets;
 import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -100,6 +98,7 @@ final class Finish {
         List<Finding> failures = Finding.failures(response, topics);
         if (failures.isEmpty()) {
             own.addAll(topics);
+            drained = null;
             move.warn(Finding.warnings(response).stream()
                     .map(warning -> warning.fix() == Fix.FORCE
                             ? new Finding(warning.code(), warning.topic(), warning.text(), Fix.NONE)
@@ -145,49 +144,6 @@ final class Finish {
         listing.within(topics).forEach((name, group) -> offsets.put(name, group.offsets()));
         offsets.values().removeIf(Map::isEmpty);
         return offsets;
-    }
-
-    /**
-     * Takes the topics back into the copy to which the source has added records since their handover, unless an application has begun on the target. It
-     * returns whether there are any.
-     */
-    boolean reopen(List<String> topics) {
-        Map<String, Receipt> receipts = move.relay().receipts();
-        List<String> late = topics.stream()
-                .filter(topic -> receipts.containsKey(topic)
-                        && excess(receipts.get(topic), source.watch().ends(List.of(topic))) > 0)
-                .toList();
-        if (late.isEmpty()) {
-            return false;
-        }
-        GroupReader.Listing onTarget = GroupReader.read(move.target().wire(), group -> true);
-        TargetCopies copies = new TargetCopies(move);
-        List<String> untouched = copies.own(late.stream()
-                .filter(topic -> isUnread(receipts.get(topic), onTarget))
-                .toList());
-        if (untouched.isEmpty()) {
-            return false;
-        }
-        move.screen()
-                .say("The source has received further records for " + TopicNotes.names(untouched)
-                        + ", which are copied now. Do not start the applications on the target yet.");
-        copies.onEnded(untouched);
-        untouched.forEach(
-                topic -> move.change(topic, before -> before.withLateOffsets(0).in(Stage.COPYING)));
-        move.writeReceipt(List.of());
-        move.warn(Finding.failures(move.relay().endPush(untouched, true), untouched));
-        drained = null;
-        return true;
-    }
-
-    /** Whether no group of the target has members for the topic, or other offsets than the handover has given it. */
-    static boolean isUnread(Receipt receipt, GroupReader.Listing onTarget) {
-        Map<String, Map<TopicPartition, Long>> given = new HashMap<>();
-        receipt.groups().forEach(row -> given.computeIfAbsent(row.group(), any -> new HashMap<>())
-                .put(new TopicPartition(receipt.topic(), row.partition()), row.offset()));
-        return onTarget.within(List.of(receipt.topic())).entrySet().stream()
-                .allMatch(group -> group.getValue().active().isEmpty()
-                        && group.getValue().offsets().equals(given.get(group.getKey())));
     }
 
     /**

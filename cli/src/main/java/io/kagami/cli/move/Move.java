@@ -231,6 +231,7 @@ final class Move implements AutoCloseable {
         List<String> names = Stream.of(stages)
                 .flatMap(stage -> state.topicsIn(stage).stream())
                 .filter(wanted)
+                .distinct()
                 .sorted()
                 .toList();
         if (names.isEmpty() && !request.abandon()) {

@@ -240,8 +240,7 @@ final class MoveScreen {
                     + Printable.list(
                             users.quietSeconds().entrySet(),
                             topic -> topic.getKey() + " for " + topic.getValue() + " s",
-                            screen.live() ? ROWS_MAX : 1_000)
-                    + ". If it has stopped, --force does not wait."));
+                            screen.live() ? ROWS_MAX : 1_000)));
         }
         if (!users.unstable().isEmpty()) {
             lines.addAll(screen.fit("  Open transactions hold back the copy of: "
@@ -311,10 +310,11 @@ final class MoveScreen {
             case ABANDONED ->
                 print(new Answer(screen)
                         .verdict("Abandoned the move of " + named + ": " + TopicNotes.names(topics))
-                        .fact("Source", "is unchanged, and the applications stay there")
+                        .fact("Source", "is unchanged")
                         .fact(
                                 "Target",
-                                "keeps an incomplete copy, possibly with filler records, and any ACLs that were created. Delete the topics there")
+                                "keeps an incomplete copy, possibly with filler records, and any ACLs that were created."
+                                        + " It can have the only copy of records that the source has lost or never had, so save those before you delete a topic")
                         .lines(0));
         }
         if (json && !aborted) {

@@ -30,6 +30,8 @@ final class MoveState {
     enum Stage {
         /** The operator has accepted its plan, so the target may have records. */
         COPYING,
+        /** It was finished, and is copying late records. It also counts as {@link #COPYING}. */
+        REOPENED,
         /** The operator has asked to delete the target's topic, and the copy has not begun again. */
         STARTING_OVER,
         ABANDONED,
@@ -137,7 +139,8 @@ final class MoveState {
 
     List<String> topicsIn(Stage stage) {
         return topics.keySet().stream()
-                .filter(name -> topics.get(name).stage() == stage)
+                .filter(name -> topics.get(name).stage() == stage
+                        || (stage == Stage.COPYING && topics.get(name).stage() == Stage.REOPENED))
                 .toList();
     }
 

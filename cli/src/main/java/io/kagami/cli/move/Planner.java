@@ -55,6 +55,9 @@ final class Planner {
     private final List<NewTopic> creations = new ArrayList<>();
     private final Map<String, Notice> noFillers = new HashMap<>();
 
+    /** The topics whose copy has begun, so that the samples say little about what is left. */
+    private final Set<String> continued = new HashSet<>();
+
     /** @param relay waits for the node, which starts while the clusters are read */
     Planner(
             Side source,
@@ -105,7 +108,7 @@ final class Planner {
             List<SourceTopic> unseen = topics.stream()
                     .filter(topic -> admitted.contains(topic.name())
                             && !buffered.contains(topic.name())
-                            && written.apply(topic.name()).ends().isEmpty())
+                            && !continued.contains(topic.name()))
                     .toList();
             boolean toKagami = !unseen.isEmpty() && target.isKagami();
             unseen.forEach(topic -> judgeSamples(topic, toKagami));
@@ -180,6 +183,9 @@ final class Planner {
     /** The refusals for those of the target's topics that have other records than this move has left there. */
     List<Finding> used(ClusterMetadata metadata) {
         Map<String, List<Long>> ends = Side.byTopic(new Offsets(target.wire()).ends(metadata));
+        ends.keySet().stream()
+                .filter(name -> ends.get(name).stream().anyMatch(end -> end > 0))
+                .forEach(continued::add);
         return ends.keySet().stream()
                 .filter(name ->
                         !written.apply(name).isAll(metadata.topics().get(name).topicId(), ends.get(name)))

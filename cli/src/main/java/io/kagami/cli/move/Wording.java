@@ -199,7 +199,7 @@ final class Wording {
                         + " would delete records there. Raise it on the source";
             case PUSH_FENCING -> "up to " + value.apply("seconds") + " s for writes that may still reach the target";
             case PUSH_CONFIGS_KEPT -> "the target's topic keeps the configs of the copy, such as unlimited retention";
-            case TOPIC_DELETED -> "the topic was deleted on the source";
+            case TOPIC_DELETED -> "the topic was deleted on the source, so only the target may have its records";
             case TOPIC_RECREATED, SOURCE_OFFSET_DECREASED, PARTITIONS_REMOVED ->
                 "the topic was deleted and created again on the source, so only the target may have its old records";
             case LOGS_DIVERGE,

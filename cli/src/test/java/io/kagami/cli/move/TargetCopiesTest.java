@@ -93,7 +93,7 @@ class TargetCopiesTest {
             String group, long offset, String subscribed, boolean unread) {
         GroupReader.Group found =
                 new GroupReader.Group(Map.of(new TopicPartition("t", 0), offset), Set.of(subscribed), false);
-        assertThat(Finish.isUnread(
+        assertThat(LateRecords.isUnread(
                         Samples.receipt("t", 1, 10, "billing"),
                         new GroupReader.Listing(new TreeMap<>(Map.of(group, found)), Set.of())))
                 .isEqualTo(unread);

@@ -22,6 +22,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -284,6 +285,37 @@ class MoveOperationsIT {
     }
 
     @Test
+    void aSearchByTimeFindsTheRecordsBehindAGapThatAroseDuringAPause() {
+        TopicPartition partition = new TopicPartition("resumed", 0);
+        Fill.create(
+                from,
+                "resumed",
+                1,
+                Map.of("cleanup.policy", "compact", "segment.ms", "100", "min.cleanable.dirty.ratio", "0"));
+        writeKey("resumed", Fill.bytes("copied"));
+        MoveRun move = MoveRun.fresh("resumed");
+        move.begin(from, to, "resumed").caughtUp();
+        long sinceMs = System.currentTimeMillis();
+        Eventually.within(PATIENCE).until(() -> {
+            writeKey("resumed", Fill.bytes("update"));
+            return VisibleRecord.read(from, List.of("resumed")).get(0).offset() > 2;
+        });
+
+        move.run("--finish").finished();
+
+        try (Admin admin = Fill.admin(to)) {
+            assertThat(Fill.get(admin.listOffsets(Map.of(partition, OffsetSpec.forTimestamp(sinceMs)))
+                                    .partitionResult(partition))
+                            .offset())
+                    .isEqualTo(VisibleRecord.read(to, List.of("resumed")).stream()
+                            .filter(record -> record.offset() > 0)
+                            .findFirst()
+                            .orElseThrow()
+                            .offset());
+        }
+    }
+
+    @Test
     void anAcceptedDifferenceOfGroupOffsetsStaysInTheReceipt() throws Exception {
         fill(from, "differ");
         MoveRun.commit(from, "differ", "differ", 2);
@@ -336,6 +368,55 @@ class MoveOperationsIT {
     }
 
     @Test
+    void aFinishedTopicKeepsItsReceiptAndConfigsWhileItsLateRecordsCannotBeCopied() {
+        fill(from, "again-slow", "again-replaced", "again-plain");
+        MoveRun move = MoveRun.fresh("again");
+        move.begin(from, to, "again-.*", "--finish").finished();
+        beat("again-slow");
+        delete(from, "again-replaced");
+        Fill.create(from, "again-replaced", 1, Map.of());
+        Fill.batches(from, "again-replaced", 1, 9);
+        Fill.one(from, "again-plain");
+
+        MoveRun.Report report = move.run("--finish", "--timeout", "40s");
+
+        assertThat(report.failed()).containsOnly("SOURCE_CHANGED");
+        assertThat(report.values("errors", "topic")).containsExactly("again-replaced", "again-slow");
+        assertThat(report.json().get("unfinished")).isEqualTo(List.of());
+        assertMoved(from, to, "again-plain");
+        assertThat(List.of("again-slow", "again-replaced", "again-plain"))
+                .allSatisfy(topic ->
+                        assertThat(MoveRun.config(to, topic, "retention.ms")).isEqualTo(WEEK));
+        assertThat(Eventually.ends(to, List.of("again-slow", "again-replaced")).values())
+                .containsOnly(5L);
+    }
+
+    @Test
+    void aFirstForceAcceptsNoLoss() {
+        fill(from, "unreported");
+        MoveRun move = MoveRun.fresh("unreported");
+        move.begin(from, to, "unreported").caughtUp();
+        Fill.batches(from, "unreported", 1, 5);
+        try (Admin admin = Fill.admin(from)) {
+            Fill.get(admin.deleteRecords(Map.of(new TopicPartition("unreported", 0), RecordsToDelete.beforeOffset(-1)))
+                    .all());
+        }
+
+        assertThat(move.run("--finish", "--force").failed()).containsExactly("RETENTION_GAP");
+        move.run("--finish", "--force").finished();
+    }
+
+    /** A producer that writes every 100 seconds. */
+    private static void beat(String topic) {
+        try (KafkaProducer<byte[], byte[]> producer = Fill.producer(from, Map.of())) {
+            long nowMs = System.currentTimeMillis();
+            IntStream.of(200, 100, 0)
+                    .forEach(secondsAgo -> Fill.get(producer.send(
+                            new ProducerRecord<>(topic, 0, nowMs - 1_000L * secondsAgo, null, Fill.bytes("beat")))));
+        }
+    }
+
+    @Test
     void theDirectoryOfARehearsalDeletesNoOtherTopicOfThatName() {
         fill(from, "rehearsed");
         MoveRun rehearsal = MoveRun.fresh("rehearsal");
@@ -352,21 +433,16 @@ class MoveOperationsIT {
     }
 
     @Test
-    void aFinishWaitsForASlowProducerUnlessItIsForced() {
+    void aFinishWaitsForASlowProducerEvenIfItIsForced() {
         Fill.create(from, "slow", 1, Map.of());
-        try (KafkaProducer<byte[], byte[]> producer = Fill.producer(from, Map.of())) {
-            long nowMs = System.currentTimeMillis();
-            IntStream.of(200, 100, 0)
-                    .forEach(secondsAgo -> Fill.get(producer.send(
-                            new ProducerRecord<>("slow", 0, nowMs - 1_000L * secondsAgo, null, Fill.bytes("beat")))));
-        }
+        beat("slow");
         MoveRun move = MoveRun.fresh("slow");
         MoveRun.Report waiting = move.begin(from, to, "slow", "--finish", "--timeout", "6s");
         assertThat(waiting.failed()).containsExactly("SOURCE_IN_USE");
         assertThat(((Map<?, ?>) waiting.json().get("activeProducers")).get("slow"))
                 .asInstanceOf(InstanceOfAssertFactories.LIST)
                 .hasSize(1);
-        move.run("--finish", "--force").finished();
+        assertThat(move.run("--finish", "--force", "--timeout", "6s").failed()).containsExactly("SOURCE_IN_USE");
     }
 
     @Test

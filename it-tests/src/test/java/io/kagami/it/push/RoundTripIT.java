@@ -161,9 +161,9 @@ class RoundTripIT {
                         .allSatisfy(result -> assertThat(Pushes.codes(result)).contains(StatusCode.PUSH_TAIL))
                         .extracting(TopicResult::topic)
                         .containsExactlyInAnyOrderElementsOf(PRODUCED);
-                assertThat(home.push("recreate", "dry-run")).contains(StatusCode.PUSH_RECREATES);
+                assertThat(home.push("recreate", "accept-markers", "dry-run")).contains(StatusCode.PUSH_RECREATES);
                 VisibleRecord.assertSame(VisibleRecord.read(kafka.bootstrap(), PRODUCED), withTail);
-                assertThat(home.push("recreate")).contains(StatusCode.PUSH_SALVAGED);
+                assertThat(home.push("recreate", "accept-markers")).contains(StatusCode.PUSH_SALVAGED);
             });
             VisibleRecord.assertSame(
                     home.salvaged(kagami.data()),
@@ -193,7 +193,7 @@ class RoundTripIT {
             }
             try (SourceKafka kafka = SourceKafka.start("push-empty", SourceKafka.Spec.of(Sources.NEWEST));
                     Pushes home = new Pushes("new", kagami.bootstrap(), kafka.bootstrap(), TOPICS)) {
-                moveToKafka(home, () -> assertThat(home.push())
+                moveToKafka(home, () -> assertThat(home.push("accept-markers"))
                         .contains(StatusCode.PUSH_CREATES, StatusCode.PUSH_ADVANCES));
                 assertThat(IrregularLogs.start(kafka.bootstrap(), Applications.TRANSACTIONS))
                         .isEqualTo(HIGH_START_OFFSET);

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
@@ -219,6 +220,24 @@ class FillerTest {
         simulate(1, Map.of("min.compaction.lag.ms", "600000"), world -> assertThat(
                         codes(ok(world.operator.push(TOPIC, Permit.DRY_RUN, Permit.ACCEPT_MARKERS))))
                 .contains(StatusCode.PUSH_HAS_MARKERS));
+    }
+
+    @Test
+    void theOffsetGapOfAFailoverNeedsNoCleaner() {
+        PushWorld.simulate(1, world -> {
+            world.source.create(TOPIC, 1);
+            world.source.configs.put(TOPIC, new TreeMap<>(Map.of("cleanup.policy", "compact")));
+            world.log(0).put(new SimpleRecord(world.source.env.wallMs(), new byte[1], new byte[1]));
+            world.mirror.startMirror();
+            world.mirror.awaitEqual();
+            ok(world.operator.stopWithGap(TOPIC, 500L));
+            world.writer.produce(
+                    0, Compression.NONE, new SimpleRecord(world.source.env.wallMs(), new byte[2], new byte[1]));
+            world.source.delete(TOPIC);
+
+            assertThat(codes(ok(world.operator.push(TOPIC, Permit.DRY_RUN))))
+                    .contains(StatusCode.PUSH_NO_FILLERS, StatusCode.PUSH_HOLES);
+        });
     }
 
     private static void assertPlansMarkers(PushWorld world) {

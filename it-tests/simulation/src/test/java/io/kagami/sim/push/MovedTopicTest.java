@@ -182,6 +182,49 @@ class MovedTopicTest {
         });
     }
 
+    /** The record behind the gap must stay out of the sweep, because it would replace one that the source keeps. */
+    @Test
+    void theEmptyBatchThatASweepLeavesIsNoYoungerThanTheRecordsBeforeIt() {
+        simulate(Map.of("cleanup.policy", "compact"), world -> {
+            put(world, "a", 1);
+            ok(plan(world));
+            ok(world.to.push(TOPIC));
+            world.awaitRelayed();
+            List<RecordBatch> unswept = new ArrayList<>();
+            world.nextTarget.cleaners.beforePass = (log, activeOffset) -> unswept.addAll(batches(world));
+
+            world.log(0).appendCompacted(3, 0, 0);
+            put(world, "a", 1);
+            put(world, "b", 1);
+            world.awaitRelayed();
+
+            assertThat(unswept)
+                    .filteredOn(batch -> batch.lastOffset() == 3)
+                    .extracting(RecordBatch::maxTimestamp)
+                    .containsOnly(0L);
+            assertThat(offsets(world)).containsExactly(0L, 4L, 5L);
+        });
+    }
+
+    @Test
+    void gapsAmongTheLateRecordsOfAFinishedTopicGetNoFillers() {
+        simulate(Map.of("cleanup.policy", "compact"), world -> {
+            put(world, "a", 1);
+            ok(plan(world));
+            move(world);
+
+            compactOneRecord(world);
+            ok(world.to.push(TOPIC, Permit.OFF, Permit.FORCE));
+            ok(world.to.push(TOPIC));
+            world.awaitRelayed();
+
+            assertThat(batches(world))
+                    .filteredOn(RecordBatch::isControlBatch)
+                    .extracting(RecordBatch::baseOffset)
+                    .containsExactly(2L);
+        });
+    }
+
     @Test
     void markersAreWrittenWhereASweepWouldLeaveAnEmptySegment() {
         simulate(Map.of("cleanup.policy", "compact"), world -> {

@@ -386,8 +386,14 @@ final class PushPlan {
         boolean pushedAll = recreates
                 || logs.stream().allMatch(TargetLog::isEmpty)
                 || earlier.filter(Push::isAllPushed).isPresent();
+        // A move continues a topic only for late records, after its receipt.
+        boolean inUse = peers.mirror().isBuffer()
+                && !logs.stream().allMatch(TargetLog::isEmpty)
+                && earlier.filter(Push::hasFillers).isEmpty();
         return new TargetCleaner(peers)
                 .obstacle(trial(), sweepingConfigs(), pushedAll)
+                .thenApply(obstacle ->
+                        obstacle.or(() -> Optional.of(TargetCleaner.IN_USE).filter(any -> inUse)))
                 .thenCompose(obstacle -> {
                     noFillers = obstacle.orElse(null);
                     return surveyPartitions();

@@ -20,6 +20,8 @@ record TargetCleaner(PushPeers peers) {
     /** The one reason that no operator can remove. */
     static final Obstacle KAGAMI = new Obstacle("the target is a Kagami cluster");
 
+    static final Obstacle IN_USE = new Obstacle("consumers may already read the topic, and would get fillers");
+
     record Obstacle(String reason) {}
 
     /**

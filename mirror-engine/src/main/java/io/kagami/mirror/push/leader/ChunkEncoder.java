@@ -239,7 +239,10 @@ final class ChunkEncoder {
 
     /** @param record null if the batch has only fillers */
     private ByteBuffer padded(Padding padding, RecordCursor record, int bytes, Codec codec) {
-        long timestamp = record == null ? fillerTimestamp : record.timestamp();
+        // The cleaner keeps this batch's header. A search for a time that only the header has would find nothing.
+        long timestamp = record != null
+                ? record.timestamp()
+                : padding.followsRecords() ? Math.min(0, fillerTimestamp) : fillerTimestamp;
         for (long at = offset; at < padding.fillerOffset(); at++) {
             if (record != null && at == padding.recordOffset()) {
                 merged.append(record);

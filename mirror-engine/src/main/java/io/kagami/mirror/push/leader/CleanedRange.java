@@ -41,6 +41,9 @@ final class CleanedRange {
         CompletableFuture<Boolean> isPadded();
 
         CompletableFuture<Boolean> hasKey(ByteBuffer key, long endOffset);
+
+        /** The first offset that is not deleted, or about to be. */
+        long firstOffset();
     }
 
     /** Whether a sweep may take the record behind the last gap, which the source has perhaps not compacted with. */
@@ -145,7 +148,7 @@ final class CleanedRange {
             boolean leads = offset == found.firstRecordOffset()
                     && Padding.fits(
                             gap.lastOffset() - found.firstOffset(), gap.before().contentBytes(), sealBytes);
-            return new Padding(leads ? found.firstOffset() : offset, gap.lastOffset(), offset);
+            return new Padding(leads ? found.firstOffset() : offset, gap.lastOffset(), offset, false);
         }
         int recordBytes = gap.behind() == null ? 0 : gap.behind().contentBytes();
         return new Padding(
@@ -153,7 +156,8 @@ final class CleanedRange {
                         ? gap.firstOffset()
                         : gap.lastOffset(),
                 gap.lastOffset(),
-                next == Next.REPLACES_NONE ? gap.behind().offset() : -1);
+                next == Next.REPLACES_NONE ? gap.behind().offset() : -1,
+                gap.before() != null || found.firstOffset() > target.firstOffset());
     }
 
     /** Whether the padding needs the record behind the gap, and it is unknown if that would replace an earlier one. */

@@ -1,6 +1,7 @@
 package io.kagami.mirror.push.leader;
 
 import io.kagami.log.core.BatchHeader;
+import io.kagami.log.core.ControlRecord;
 import io.kagami.protocol.records.BatchView;
 import java.util.List;
 import java.util.function.Predicate;
@@ -60,6 +61,24 @@ record Holes(long count, long runs, long gaps, long gapRuns) {
             end = Math.min(end, start);
         }
         return batches.all().isEmpty() && end > from ? end - 1 : -1;
+    }
+
+    /** As {@link #lastGap}, without the offset gap of a failover. That one follows a marker, so its own markers change no search by time. */
+    static long lastCompactionGap(Batches batches, long from) {
+        long gap = lastGap(batches, from, batches.nextOffset());
+        for (int index = batches.all().size() - 1; index >= 0; index--) {
+            BatchView batch = batches.all().get(index).view();
+            if (batch.lastOffset() < gap && !isStop(batch)) {
+                break;
+            } else if (batch.lastOffset() < gap) {
+                gap = lastGap(batches, from, batch.baseOffset());
+            }
+        }
+        return gap;
+    }
+
+    static boolean isStop(BatchView batch) {
+        return batch.control() && ControlRecord.of(batch.bytes(), 0).type() == ControlRecord.MIRROR_PID_RESET;
     }
 
     private static long lastUncovered(Batches batches, long from, long to, Predicate<LogCursor> covers) {

@@ -7,8 +7,9 @@ package io.kagami.mirror.push.leader;
  * @param firstOffset where the batch begins
  * @param fillerOffset of the last filler
  * @param recordOffset the offset before the last holes or behind them, or -1
+ * @param followsRecords whether the target has records before it
  */
-record Padding(long firstOffset, long fillerOffset, long recordOffset) {
+record Padding(long firstOffset, long fillerOffset, long recordOffset, boolean followsRecords) {
     /** Above what a filler takes with gzip. */
     private static final int FILLER_BYTES_MAX = 4;
 

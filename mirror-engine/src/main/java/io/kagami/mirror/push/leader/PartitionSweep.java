@@ -184,12 +184,13 @@ final class PartitionSweep implements CleanedRange.Target {
         return context.scans().hasKey(sourceKey(), recordsBelow(endOffset), key, current);
     }
 
+    @Override
+    public long firstOffset() {
+        return Math.max(target.startOffset(), store.stored().origin().fillOffset());
+    }
+
     private Range recordsBelow(long end) {
-        return new Range(
-                Math.min(
-                        end,
-                        Math.max(target.startOffset(), store.stored().origin().fillOffset())),
-                end);
+        return new Range(Math.min(end, firstOffset()), end);
     }
 
     private SourceKey sourceKey() {

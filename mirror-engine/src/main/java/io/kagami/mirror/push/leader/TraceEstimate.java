@@ -1,6 +1,5 @@
 package io.kagami.mirror.push.leader;
 
-import io.kagami.log.core.ControlRecord;
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.protocol.records.BatchView;
@@ -27,9 +26,7 @@ final class TraceEstimate {
             BatchView batch = each.view();
             if (batch.lastOffset() >= from && batch.lastOffset() < to) {
                 replacedBytes += each.isHidden() ? batch.sizeInBytes() : 0;
-                stops += batch.control() && ControlRecord.of(batch.bytes(), 0).type() == ControlRecord.MIRROR_PID_RESET
-                        ? 1
-                        : 0;
+                stops += Holes.isStop(batch) ? 1 : 0;
                 appendTimes |= each.visible() && batch.logAppendTime();
             }
         }
@@ -56,7 +53,14 @@ final class TraceEstimate {
         for (int left = SAMPLES; offset < end; left--) {
             Batches read = Batches.await(log, offset, SAMPLE_BYTES);
             long next = Math.max(read.nextOffset(), offset + (end - offset) / left);
-            long gap = Holes.lastGap(read, offset, read.nextOffset());
+            // A later sample can begin inside an offset gap.
+            long gap = left == SAMPLES
+                    ? Holes.lastCompactionGap(read, offset)
+                    : read.all().stream()
+                            .findFirst()
+                            .map(first ->
+                                    Holes.lastCompactionGap(read, first.view().baseOffset()))
+                            .orElse(-1L);
             boolean marks = offset == log.view().startOffset() && Holes.needsMarkers(read, offset, end);
             long unfilled = marks
                     ? offset

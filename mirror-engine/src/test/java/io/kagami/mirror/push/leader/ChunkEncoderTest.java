@@ -93,10 +93,10 @@ class ChunkEncoderTest {
             long lastHole = Holes.last(log, 0, end);
             Holes.Neighbor before = Holes.lastRecord(log, 0, lastHole);
             assertThat(before.offset()).isEqualTo(visible.lowerKey(lastHole));
-            Padding padding =
-                    seed % 3 == 0 && Padding.fits(lastHole - before.offset(), before.contentBytes(), sealBytes)
-                            ? new Padding(before.offset(), lastHole, before.offset())
-                            : new Padding(lastHole, lastHole, seed % 2 == 0 && lastHole + 1 < end ? lastHole + 1 : -1);
+            Padding padding = seed % 3 == 0
+                            && Padding.fits(lastHole - before.offset(), before.contentBytes(), sealBytes)
+                    ? new Padding(before.offset(), lastHole, before.offset(), false)
+                    : new Padding(lastHole, lastHole, seed % 2 == 0 && lastHole + 1 < end ? lastHole + 1 : -1, false);
             Filling filling = new Filling(lastHole + 1, sealBytes, 0, padding);
             Map<Long, SimpleRecord> target = new TreeMap<>();
             long offset = 0;
@@ -150,7 +150,7 @@ class ChunkEncoderTest {
             SimpleRecord record = new SimpleRecord(7, new byte[1], value);
             Batches log = Batches.of(
                     MemoryRecords.withRecords(Compression.NONE, record).buffer(), next -> List.of(), 1);
-            Filling filling = new Filling(fillers + 1, sealBytes, 0, new Padding(0, fillers, 0));
+            Filling filling = new Filling(fillers + 1, sealBytes, 0, new Padding(0, fillers, 0, false));
             Map<Long, SimpleRecord> target = new TreeMap<>();
 
             Write write = encoder.encode(log, 0, upTo(20_000), filling).writes().get(0);
