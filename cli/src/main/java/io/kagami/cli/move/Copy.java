@@ -139,7 +139,8 @@ final class Copy {
     /** An outage of either cluster is waited for. */
     private Optional<Outcome> attemptRound() {
         try {
-            Optional<Outcome> outcome = round();
+            Optional<Outcome> outcome = round().filter(ended -> ended.state() != State.FAILED
+                    || !late.giveUpAll(ended.errors().get(0)));
             respondedAtMs = Pauses.nowMs();
             return outcome;
         } catch (Refused e) {
@@ -163,7 +164,7 @@ final class Copy {
         remainingMs = reading.remainingMs();
         retryOnce(topics);
         List<Finding> failures = failures(topics);
-        if (late.giveUp(failures, topics)) {
+        if (late.giveUp(failures)) {
             return Optional.empty();
         }
         Set<String> failed = failures.stream().map(Finding::topic).collect(Collectors.toSet());

@@ -68,13 +68,18 @@ final class LateRecords {
      * Returns each reopened topic that has failed to its receipt and its configs. It may be in use, so no remedy may delete it. Returns whether there was
      * any.
      */
-    boolean giveUp(List<Finding> failures, Map<String, Relay.Topic> topics) {
+    boolean giveUp(List<Finding> failures) {
         List<String> reopened = move.state().topicsIn(Stage.REOPENED);
         boolean any = false;
         for (Finding failure : failures) {
             String name = failure.topic();
             if (name != null && reopened.contains(name) && givenUp.add(name)) {
-                List<String> pushed = topics.get(name).isPushed() ? List.of(name) : List.of();
+                List<String> pushed = move.relay()
+                                .topics()
+                                .getOrDefault(name, Relay.Topic.ABSENT)
+                                .isPushed()
+                        ? List.of(name)
+                        : List.of();
                 List<Finding> unrestored = Finding.failures(move.relay().endPush(pushed, false), pushed);
                 move.warn(unrestored);
                 if (unrestored.isEmpty()) {
@@ -82,12 +87,19 @@ final class LateRecords {
                     move.warn(List.of(new Finding(
                             failure.code(),
                             name,
-                            "the topic stays finished, and the target has only some of its late records, or none",
+                            "the copy of the late records has failed, and the topic stays finished. The target may have some of them, so compare before you send any again",
                             Fix.NONE)));
                     any = true;
                 }
             }
         }
         return any;
+    }
+
+    /** As {@link #giveUp}, for all reopened topics, before the command fails. */
+    boolean giveUpAll(Finding failure) {
+        return giveUp(move.state().topicsIn(Stage.REOPENED).stream()
+                .map(name -> new Finding(failure.code(), name, failure.text(), Fix.NONE))
+                .toList());
     }
 }

@@ -4,6 +4,7 @@ import io.kagami.cli.move.Finding.Code;
 import io.kagami.cli.move.MoveState.Written;
 import io.kagami.cli.wire.Offsets;
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Printable;
@@ -42,6 +43,8 @@ final class Planner {
     private static final long FETCH_WAIT_MS = 30_000;
     private static final long SMALL_TOPIC_BYTES = 8 << 20;
     private static final long SMALL_TOPICS_MS = 10_000;
+    private static final long STALL_MS = 2_000;
+    private static final long POLL_MS = 100;
     private static final String MIN_ISR = "min.insync.replicas";
     private static final String UNCLEAN = "unclean.leader.election.enable";
 
@@ -252,16 +255,26 @@ final class Planner {
                 .filter(topic -> admitted.contains(topic.name()) && topic.bytes() <= SMALL_TOPIC_BYTES)
                 .toList();
         Set<String> buffered = new HashSet<>();
-        if (!small.isEmpty()) {
-            // Other logs can fill the buffer first.
-            Pauses.until(SMALL_TOPICS_MS, () -> {
-                Map<String, Relay.Topic> fetched = relay.get().topics();
-                small.stream()
-                        .filter(topic -> topic.isWithin(fetched.getOrDefault(topic.name(), Relay.Topic.ABSENT)
-                                .fetched()))
-                        .forEach(topic -> buffered.add(topic.name()));
-                return buffered.size() == small.size();
-            });
+        long fetchedOffsets = -1;
+        long advancedAtMs = Pauses.nowMs();
+        long deadlineMs = advancedAtMs + SMALL_TOPICS_MS;
+        // Other logs can fill the buffer first.
+        while (buffered.size() < small.size() && Pauses.nowMs() < Math.min(deadlineMs, advancedAtMs + STALL_MS)) {
+            Pauses.pause(fetchedOffsets < 0 ? 0 : POLL_MS);
+            Map<String, Relay.Topic> topicsNow = relay.get().topics();
+            long offsets = 0;
+            for (SourceTopic topic : small) {
+                List<MirrorPartitionDescription> fetched =
+                        topicsNow.getOrDefault(topic.name(), Relay.Topic.ABSENT).fetched();
+                offsets += fetched.stream()
+                        .mapToLong(part -> Math.max(0, part.destinationOffset()))
+                        .sum();
+                if (topic.isWithin(fetched)) {
+                    buffered.add(topic.name());
+                }
+            }
+            advancedAtMs = offsets > fetchedOffsets ? Pauses.nowMs() : advancedAtMs;
+            fetchedOffsets = offsets;
         }
         return buffered;
     }
@@ -300,7 +313,7 @@ final class Planner {
             for (Notice cause : Objects.requireNonNullElse(result.causes(), List.<Notice>of())) {
                 if (cause.is(StatusCode.PUSH_CREATES)) {
                     defaults.put(result.topic(), Integer.parseInt(cause.values().get("replicas")));
-                } else if (cause.is(StatusCode.PUSH_NO_FILLERS)) {
+                } else if (cause.is(StatusCode.PUSH_NO_FILLERS) && !continued.contains(result.topic())) {
                     noFillers.put(result.topic(), cause);
                 }
             }

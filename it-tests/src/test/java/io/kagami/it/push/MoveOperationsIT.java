@@ -388,7 +388,26 @@ class MoveOperationsIT {
                 .allSatisfy(topic ->
                         assertThat(MoveRun.config(to, topic, "retention.ms")).isEqualTo(WEEK));
         assertThat(Eventually.ends(to, List.of("again-slow", "again-replaced")).values())
-                .containsOnly(5L);
+                .containsOnly(25L);
+    }
+
+    @Test
+    void aFinishThatFailsLeavesNoFinishedTopicOpen() {
+        fill(from, "open");
+        MoveRun move = MoveRun.fresh("open");
+        move.begin(from, to, "open", "--finish").finished();
+        Fill.batches(from, "open", 1, 5);
+        try (Admin admin = Fill.admin(from)) {
+            Fill.get(admin.deleteRecords(Map.of(new TopicPartition("open", 0), RecordsToDelete.beforeOffset(-1)))
+                    .all());
+        }
+
+        MoveRun.Report report = move.run("--finish");
+
+        assertThat(report.failed()).containsExactly("SOURCE_CHANGED");
+        assertThat(report.values("warnings", "code")).contains("RETENTION_GAP");
+        assertThat(MoveRun.config(to, "open", "retention.ms")).isEqualTo(WEEK);
+        assertThat(VisibleRecord.read(to, List.of("open"))).hasSize(25);
     }
 
     @Test

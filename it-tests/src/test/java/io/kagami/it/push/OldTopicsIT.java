@@ -78,7 +78,7 @@ class OldTopicsIT {
     }
 
     /** Returns the codes of the plan. */
-    private List<StatusCode> relay(int partitions, Map<String, String> configs) {
+    private List<StatusCode> relay(int partitions, Map<String, String> configs, String... options) {
         Fill.create(source.bootstrap(), TOPIC, partitions, configs);
         operator.create("from", source.bootstrap());
         operator.create("to", target.bootstrap());
@@ -88,8 +88,8 @@ class OldTopicsIT {
                 .hasSize(partitions)
                 .allMatch(partition -> partition.destinationOffset() > partition.sourceStartOffset()
                         && partition.sourceStartOffset() >= 0));
-        return Pushes.codes(
-                operator.done(PrivateApi.PUSH_MIRROR_TOPICS, "to", TOPIC).get(0));
+        return Pushes.codes(operator.done(PrivateApi.PUSH_MIRROR_TOPICS, "to", TOPIC, options)
+                .get(0));
     }
 
     private void awaitPushed(Predicate<MirrorPartitionDescription> test) {
@@ -183,7 +183,7 @@ class OldTopicsIT {
         start(Sources.NEWEST, 1, false);
         PreparedLogs.sparse(partition(0), 0, 11, 6_000);
 
-        assertThat(relay(1, COMPACTED))
+        assertThat(relay(1, COMPACTED, "accept-markers"))
                 .contains(StatusCode.PUSH_NO_FILLERS, StatusCode.PUSH_HOLES)
                 .doesNotContain(StatusCode.PUSH_FILLERS);
         handOver();

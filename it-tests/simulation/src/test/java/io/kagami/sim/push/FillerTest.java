@@ -225,11 +225,12 @@ class FillerTest {
     @Test
     void theOffsetGapOfAFailoverNeedsNoCleaner() {
         PushWorld.simulate(1, world -> {
-            world.source.create(TOPIC, 1);
+            world.source.create(TOPIC, PushWorld.PARTITIONS);
             world.source.configs.put(TOPIC, new TreeMap<>(Map.of("cleanup.policy", "compact")));
             world.log(0).put(new SimpleRecord(world.source.env.wallMs(), new byte[1], new byte[1]));
             world.mirror.startMirror();
             world.mirror.awaitEqual();
+            world.startAudits();
             ok(world.operator.stopWithGap(TOPIC, 500L));
             world.writer.produce(
                     0, Compression.NONE, new SimpleRecord(world.source.env.wallMs(), new byte[2], new byte[1]));

@@ -226,6 +226,28 @@ class MovedTopicTest {
     }
 
     @Test
+    void aFinishedTopicKeepsWhatItsSourceHasPurgedSince() {
+        simulate(Map.of(), world -> {
+            put(world, "a", 1);
+            put(world, "b", 1);
+            ok(plan(world));
+            move(world);
+
+            put(world, "late", 1);
+            world.log(0).trim(2);
+            ok(world.to.push(TOPIC, Permit.OFF, Permit.FORCE));
+            ok(world.to.push(TOPIC));
+            world.awaitRelayed();
+            world.mirror.run(180_000);
+            ok(world.from.drain(TOPIC, COMMAND_MS));
+            ok(world.to.handOver(TOPIC, COMMAND_MS));
+
+            assertThat(world.next.log(TOPIC, 0).start).isZero();
+            assertThat(offsets(world)).containsExactly(0L, 1L, 2L);
+        });
+    }
+
+    @Test
     void markersAreWrittenWhereASweepWouldLeaveAnEmptySegment() {
         simulate(Map.of("cleanup.policy", "compact"), world -> {
             world.log(0).appendTransactional(900);

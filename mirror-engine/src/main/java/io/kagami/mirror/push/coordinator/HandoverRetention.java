@@ -88,7 +88,7 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
         List<MirrorPartition> inflated = limit.isEmpty() || isAccepted()
                 ? List.of()
                 : topic.partitions().stream()
-                        .filter(id -> traces(id).inflate(limit.getAsLong()) || hasUncountedMarkers())
+                        .filter(id -> traces(id).inflate(limit.getAsLong()) || hasUncountedMarkers(id))
                         .toList();
         // A buffer's plan has seen only the start of each log.
         List<MirrorPartition> crowded = topic.partitions().stream()
@@ -121,7 +121,9 @@ record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic
     }
 
     /** A push without fillers writes a marker for each compacted record, and has not counted those from before format 11. */
-    private boolean hasUncountedMarkers() {
-        return topic.push().target().sealBytes() == 0 && peers.mirror().compacted(topic.name());
+    private boolean hasUncountedMarkers(MirrorPartition id) {
+        return !traces(id).continued()
+                && topic.push().target().sealBytes() == 0
+                && peers.mirror().compacted(topic.name());
     }
 }

@@ -38,9 +38,13 @@ final class SourceDeletions {
                 .isPresent();
     }
 
-    /** A target that had records of its own, as a former source does, may have the only copy of the older ones. */
-    private static boolean isBehind(LeaderLog log, PushProgress progress) {
-        return progress.isAllPushed() && log.deletedOffset() > progress.origin().fillOffset();
+    /**
+     * A target that had records of its own, as a former source does, may have the only copy of the older ones. So may a topic that a move has finished,
+     * and continues for late records.
+     */
+    private boolean isBehind(LeaderLog log, PushProgress progress) {
+        boolean follows = context.mirror().isBuffer() ? progress.origin().startOffset() == 0 : progress.isAllPushed();
+        return follows && log.deletedOffset() > progress.origin().fillOffset();
     }
 
     /** Raises the offset at which the target must start. The first time, an empty deletion shows whether the principal may do that. */
