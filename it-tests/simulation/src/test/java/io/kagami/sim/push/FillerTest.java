@@ -7,8 +7,10 @@ import static io.kagami.sim.mirror.TargetWorld.refusal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.push.core.Fillers;
 import io.kagami.mirror.push.core.Push;
 import io.kagami.mirror.push.core.Push.Stage;
+import io.kagami.mirror.push.core.PushProgress;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.Cleaner;
@@ -222,12 +224,16 @@ class FillerTest {
                 .contains(StatusCode.PUSH_HAS_MARKERS));
     }
 
-    @Test
-    void theOffsetGapOfAFailoverNeedsNoCleaner() {
+    /** A sweep up to that gap would remove updates that no cleaner has seen, and that a group may not have read. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theOffsetGapOfAFailoverGetsMarkers(boolean cleaner) {
         PushWorld.simulate(1, world -> {
             world.source.create(TOPIC, PushWorld.PARTITIONS);
             world.source.configs.put(TOPIC, new TreeMap<>(Map.of("cleanup.policy", "compact")));
-            world.log(0).put(new SimpleRecord(world.source.env.wallMs(), new byte[1], new byte[1]));
+            SimpleRecord update = new SimpleRecord(world.source.env.wallMs(), new byte[1], new byte[1]);
+            world.log(0).put(update);
+            world.log(0).put(update);
             world.mirror.startMirror();
             world.mirror.awaitEqual();
             world.startAudits();
@@ -235,9 +241,16 @@ class FillerTest {
             world.writer.produce(
                     0, Compression.NONE, new SimpleRecord(world.source.env.wallMs(), new byte[2], new byte[1]));
             world.source.delete(TOPIC);
+            world.target.cleaners.enable(cleaner);
 
-            assertThat(codes(ok(world.operator.push(TOPIC, Permit.DRY_RUN))))
-                    .contains(StatusCode.PUSH_NO_FILLERS, StatusCode.PUSH_HOLES);
+            assertThat(codes(ok(world.operator.push(TOPIC))))
+                    .contains(StatusCode.PUSH_HOLES)
+                    .doesNotContain(StatusCode.PUSH_FILLERS);
+            assertThat(world.awaitPushed()).isEmpty();
+
+            assertThat(push(world).partitions())
+                    .extracting(PushProgress::fillers)
+                    .containsOnly(Fillers.NONE);
         });
     }
 

@@ -35,7 +35,7 @@ final class CostEstimate {
             Batches sample = Batches.await(log, offset, SAMPLE_BYTES);
             long next = Math.max(sample.nextOffset(), offset + (end - offset) / left);
             LongSummaryStatistics gaps = gaps(sample, offset);
-            fills |= sweeps && Holes.of(sample, offset).gaps() > 0;
+            fills |= sweeps && Holes.lastGap(sample, offset, sample.nextOffset()) >= 0;
             // A single gap, such as a failover leaves, says nothing about the unread offsets.
             double weight = gaps.getCount() > 1 ? (double) (next - offset) / (sample.nextOffset() - offset) : 1;
             counted += gaps.getSum();

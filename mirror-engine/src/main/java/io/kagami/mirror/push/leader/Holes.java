@@ -1,48 +1,18 @@
 package io.kagami.mirror.push.leader;
 
-import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
 import io.kagami.protocol.records.BatchView;
 import java.util.List;
 import java.util.function.Predicate;
 
-/**
- * The offsets without a visible record in one read, estimated from the headers of its batches. A compressed batch of an old format counts as a gap.
- *
- * @param gaps those that no batch has, as compaction or an offset gap leaves them; the rest are markers and aborted records
- */
-record Holes(long count, long runs, long gaps, long gapRuns) {
-    static Holes of(Batches batches, long from) {
-        long hidden = 0;
-        long hiddenRuns = 0;
-        long gaps = 0;
-        long gapRuns = 0;
-        long expected = from;
-        boolean visible = true;
-        for (Batches.Batch each : batches.all()) {
-            BatchView batch = each.view();
-            long offsets = batch.lastOffset() + 1 - Math.max(from, batch.baseOffset());
-            long records = batch.magic() < 2 ? offsets : Math.min(offsets, BatchHeader.recordCount(batch.bytes(), 0));
-            gaps += Math.max(0, batch.baseOffset() - expected) + offsets - records;
-            gapRuns += (batch.baseOffset() > expected ? 1 : 0) + Math.min(offsets - records, records + 1);
-            hidden += each.isHidden() ? records : 0;
-            hiddenRuns += each.isHidden() && visible ? 1 : 0;
-            visible = each.visible();
-            expected = batch.lastOffset() + 1;
-        }
-        if (batches.nextOffset() > expected) {
-            gaps += batches.nextOffset() - expected;
-            gapRuns++;
-        }
-        return new Holes(hidden + gaps, hiddenRuns + gapRuns, gaps, gapRuns);
-    }
-
+/** The offsets without a visible record in one read: markers, aborted records and gaps. */
+record Holes(long count, long runs) {
     /** The last offset of the range that has no visible record, or -1. */
     static long last(Batches batches, long from, long to) {
         return lastUncovered(batches, from, to, LogCursor::isRecord);
     }
 
-    /** The last offset of the range that no record, marker or aborted batch has, or -1. */
+    /** The last offset of the range that compaction has removed, or -1. The offset gap of a failover does not show that the cleaner has come so far. */
     static long lastGap(Batches batches, long from, long to) {
         long end = Math.min(to, batches.nextOffset());
         for (int index = batches.all().size() - 1; index >= 0 && end > from; index--) {
@@ -54,7 +24,9 @@ record Holes(long count, long runs, long gaps, long gapRuns) {
             boolean dense = LazyRecords.hasNoGaps(batch.view())
                     && batch.view().baseOffset() <= start
                     && batch.view().lastOffset() + 1 >= end;
-            long gap = start < end && !dense ? lastUncovered(one, start, end, cursor -> true) : -1;
+            long gap = start < end && !dense && !endsOffsetGap(batches, index)
+                    ? lastUncovered(one, start, end, cursor -> true)
+                    : -1;
             if (gap >= 0) {
                 return gap;
             }
@@ -63,18 +35,10 @@ record Holes(long count, long runs, long gaps, long gapRuns) {
         return batches.all().isEmpty() && end > from ? end - 1 : -1;
     }
 
-    /** As {@link #lastGap}, without the offset gap of a failover. That one follows a marker, so its own markers change no search by time. */
-    static long lastCompactionGap(Batches batches, long from) {
-        long gap = lastGap(batches, from, batches.nextOffset());
-        for (int index = batches.all().size() - 1; index >= 0; index--) {
-            BatchView batch = batches.all().get(index).view();
-            if (batch.lastOffset() < gap && !isStop(batch)) {
-                break;
-            } else if (batch.lastOffset() < gap) {
-                gap = lastGap(batches, from, batch.baseOffset());
-            }
-        }
-        return gap;
+    /** Two copies of the stop's control record enclose it. */
+    private static boolean endsOffsetGap(Batches batches, int index) {
+        return isStop(batches.all().get(index).view())
+                && (index == 0 || isStop(batches.all().get(index - 1).view()));
     }
 
     static boolean isStop(BatchView batch) {
@@ -97,7 +61,7 @@ record Holes(long count, long runs, long gaps, long gapRuns) {
         return expected < to ? to - 1 : last;
     }
 
-    /** Counts the offsets without a visible record from this one on, by the records themselves. It does not tell the gaps apart. */
+    /** Counts the offsets without a visible record from this one on. */
     static Holes exact(Batches batches, long from) {
         long count = 0;
         long runs = 0;
@@ -114,7 +78,7 @@ record Holes(long count, long runs, long gaps, long gapRuns) {
                 }
             }
         }
-        return new Holes(count + to - expected, runs + (expected < to ? 1 : 0), 0, 0);
+        return new Holes(count + to - expected, runs + (expected < to ? 1 : 0));
     }
 
     /**

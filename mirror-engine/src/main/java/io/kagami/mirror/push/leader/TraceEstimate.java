@@ -53,14 +53,7 @@ final class TraceEstimate {
         for (int left = SAMPLES; offset < end; left--) {
             Batches read = Batches.await(log, offset, SAMPLE_BYTES);
             long next = Math.max(read.nextOffset(), offset + (end - offset) / left);
-            // A later sample can begin inside an offset gap.
-            long gap = left == SAMPLES
-                    ? Holes.lastCompactionGap(read, offset)
-                    : read.all().stream()
-                            .findFirst()
-                            .map(first ->
-                                    Holes.lastCompactionGap(read, first.view().baseOffset()))
-                            .orElse(-1L);
+            long gap = Holes.lastGap(read, offset, read.nextOffset());
             boolean marks = offset == log.view().startOffset() && Holes.needsMarkers(read, offset, end);
             long unfilled = marks
                     ? offset
