@@ -214,7 +214,6 @@ final class SampleData {
             SourceWriter.pause();
         }
         writer.setConfig("customers", "min.cleanable.dirty.ratio", "1.0");
-        writer.setConfig("customers", "min.compaction.lag.ms", Long.toString(Long.MAX_VALUE));
         long before = -1;
         long now = stored(0) + stored(1);
         while (now != before) {
