@@ -103,8 +103,9 @@ final class LogSample {
             appendTimes |= visible > 0 && batch.logAppendTime();
             long earlierMs = latestMs;
             latestMs = Math.max(latestMs, visible > 0 ? batch.maxTimestamp() : -1);
-            if (batch.magic() >= 2 && span > recordCount(batch)) {
-                cleanedUpToMs = recordCount(batch) > batch.lastOffset() - batch.baseOffset() ? earlierMs : latestMs;
+            boolean sparse = batch.magic() >= 2 && recordCount(batch) <= batch.lastOffset() - batch.baseOffset();
+            if (sparse || (batch.magic() >= 2 && batch.baseOffset() > expected)) {
+                cleanedUpToMs = sparse ? latestMs : earlierMs;
                 surplusAtGap = surplus;
                 missingAtGap = missing;
                 runsAtGap = gaps;

@@ -45,6 +45,7 @@ final class Planner {
     private static final long SMALL_TOPICS_MS = 10_000;
     private static final long STALL_MS = 2_000;
     private static final long POLL_MS = 100;
+    private static final long SHORT_LINK_MS = 10;
     private static final String MIN_ISR = "min.insync.replicas";
     private static final String UNCLEAN = "unclean.leader.election.enable";
 
@@ -136,12 +137,14 @@ final class Planner {
 
     private long roundTripMs() {
         long shortest = Long.MAX_VALUE;
-        for (int i = 0; i < 3; i++) {
+        // The first calls of a new JVM take longer than a short link.
+        for (int i = 0; i < (shortest < SHORT_LINK_MS ? 20 : 3); i++) {
             long beganMs = Pauses.nowMs();
             target.metadata(List.of());
             shortest = Math.min(shortest, Pauses.nowMs() - beganMs);
         }
-        return shortest;
+        // The forecast has the time of the broker itself.
+        return Math.max(0, shortest - 1);
     }
 
     private void checkSourceGroups(GroupReader.Listing listing) {

@@ -36,6 +36,16 @@ class SampledOutlookTest {
     }
 
     @Test
+    void aSampleThatBeginsNearTheEndOfACompactedBatchShowsAGap() {
+        LogSample log = new LogSample(190, 1_000_000, -1);
+        log.add(List.of(batch(0, 100, 2, NOW_MS)), new CommitFilter(List.of()), 1);
+
+        assertThat(log.cost(true).holes()).isZero();
+        assertThat(outlook(log, Map.of("cleanup.policy", "compact"), null).overflow())
+                .isEmpty();
+    }
+
+    @Test
     void aSingleRunOfHolesIsNotExtrapolated() {
         LogSample log = new LogSample(0, 1_000_000, -1);
         log.add(List.of(batch(1, 1, 1, NOW_MS), batch(2, 1, 1, NOW_MS)), new CommitFilter(List.of()), 1);

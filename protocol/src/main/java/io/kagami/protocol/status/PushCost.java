@@ -39,6 +39,9 @@ public record PushCost(
     /** What one partition reaches without network delay. */
     private static final double TRANSACTIONS_PER_SECOND = 270;
 
+    /** Between that rate and the millisecond that an idle broker takes. */
+    private static final double TYPICAL_RUN_MS = 2;
+
     /** A run of markers goes alone, is confirmed by ListOffsets, and is followed by a batch that goes alone. */
     private static final double ROUND_TRIPS_PER_RUN = 3;
 
@@ -85,7 +88,8 @@ public record PushCost(
 
     /** The time that the markers of one partition take, one after another. */
     public double markerMs(long roundTripMs) {
-        return holeRuns * runMs(roundTripMs) + 2 * roundTripMs * holes / MARKERS_IN_FLIGHT;
+        return holeRuns * (TYPICAL_RUN_MS + ROUND_TRIPS_PER_RUN * roundTripMs)
+                + 2 * roundTripMs * holes / MARKERS_IN_FLIGHT;
     }
 
     private static double runMs(long roundTripMs) {
