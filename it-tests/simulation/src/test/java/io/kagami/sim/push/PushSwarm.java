@@ -186,7 +186,7 @@ public final class PushSwarm {
         if (mix.origin() == Mix.Origin.DISASTER) {
             recreate();
         } else {
-            ok(world.operator.push(TOPIC));
+            ok(world.operator.push(TOPIC, Permit.ACCEPT_MARKERS));
         }
     }
 
@@ -200,7 +200,7 @@ public final class PushSwarm {
     private void recreate() {
         SourceLog before = world.log(0);
         world.insist(() -> {
-            MirrorResponse response = world.operator.push(TOPIC, Permit.RECREATE);
+            MirrorResponse response = world.operator.push(TOPIC, Permit.RECREATE, Permit.ACCEPT_MARKERS);
             boolean named = response.topics().stream()
                     .flatMap(topic -> topic.causes().stream())
                     .anyMatch(cause -> cause.is(StatusCode.PUSH_LOWERED_OFFSETS)

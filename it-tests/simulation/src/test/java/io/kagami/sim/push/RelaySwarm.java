@@ -158,7 +158,7 @@ final class RelaySwarm {
         commitOffsets();
         world.startMirrors();
         world.mirror.run(Mix.pick(random, List.of(0, 300, 5_000)));
-        world.insist(() -> world.to.push(TOPIC));
+        world.insist(() -> world.to.push(TOPIC, Permit.ACCEPT_MARKERS));
     }
 
     /** One group is at the stable end, one anywhere, and one stays where it began. */
@@ -209,7 +209,7 @@ final class RelaySwarm {
         }
         world.to.recover(TOPIC);
         if (!awaitPushed()) {
-            world.insist(() -> world.to.push(TOPIC, Permit.RECREATE));
+            world.insist(() -> world.to.push(TOPIC, Permit.RECREATE, Permit.ACCEPT_MARKERS));
         }
         require(awaitPushed(), Invariant.NO_NEEDLESS_FAILURE, () -> "The repair leaves " + world.pushed());
         return true;
