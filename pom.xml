@@ -29,40 +29,42 @@
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <maven.build.timestamp.format>yyyy-MM-dd'T'HH:mm:ss.SSS'Z'</maven.build.timestamp.format>
     <build.began>${maven.build.timestamp}</build.began>
     <!-- fixed, so that two builds of one commit give the same jars -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <kafka.version>4.4.0</kafka.version>
-    <zstd.version>1.6.0-1</zstd.version>
-    <lz4.version>1.14.1</lz4.version>
-    <snappy.version>1.1.10.12</snappy.version>
-    <netty.version>4.2.21.Final</netty.version>
-    <chronicle.bytes.version>2026.4</chronicle.bytes.version>
-    <micrometer.version>1.18.0</micrometer.version>
+    <zstd.version>1.6.0-3</zstd.version>
+    <lz4.version>1.17.1</lz4.version>
+    <snappy.version>1.1.10.13</snappy.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <chronicle.bytes.version>2026.5</chronicle.bytes.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <picocli.version>4.7.7</picocli.version>
-    <jline.version>4.6.0</jline.version>
+    <jline.version>4.7.1</jline.version>
     <snakeyaml.version>2.7</snakeyaml.version>
-    <re2j.version>1.8</re2j.version>
-    <jackson.version>2.23.0</jackson.version>
+    <re2j.version>1.9</re2j.version>
+    <!-- kafka-clients needs Jackson 2 for OAUTHBEARER, so Jackson 3 would be shipped beside it. -->
+    <jackson.version>2.23.1</jackson.version>
     <jose4j.version>0.9.7</jose4j.version>
     <microraft.version>0.9</microraft.version>
-    <aws.version>2.59.7</aws.version>
-    <!-- those of the AWS SDK's apache5-client -->
-    <httpclient.version>5.6.4</httpclient.version>
-    <httpcore.version>5.4.3</httpcore.version>
+    <aws.version>2.61.10</aws.version>
+    <!-- for the AWS SDK's apache5-client -->
+    <httpclient.version>5.7</httpclient.version>
+    <httpcore.version>5.5.1</httpcore.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.6.8</logback.version>
-    <junit.version>5.14.4</junit.version>
+    <logback.version>1.6.10</logback.version>
+    <junit.version>6.1.3</junit.version>
+    <!-- From 1.10 on, jqwik has a clause against use by AI agents, which work on this project. -->
     <jqwik.version>1.9.3</jqwik.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <archunit.version>1.4.1</archunit.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <archunit.version>1.5.1</archunit.version>
     <testcontainers.version>2.0.5</testcontainers.version>
-    <errorprone.version>2.42.0</errorprone.version>
-    <palantir.version>2.71.0</palantir.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <palantir.version>2.103.0</palantir.version>
 
     <!-- -path: Chronicle's manifest lists jars that are not beside it; -processing: no processor claims JUnit's annotations -->
     <javac.warnings>-Xlint:all,-processing,-path</javac.warnings>
@@ -72,7 +74,7 @@
 
     <!-- Error Prone and Spotless check the files that have changed since this commit, which has passed them.
          If it is empty or unknown to git, they check all. -->
-    <lint.since>b77cd3089</lint.since>
+    <lint.since>57bb60468</lint.since>
     <lint.phase>initialize</lint.phase>
 
     <!-- Checks for libraries that Kagami does not use, such as Android, AutoValue, Guava, Guice, Joda, JUnit 4, Mockito, Protobuf and Truth.
@@ -113,7 +115,8 @@
 
     <!-- what Chronicle Bytes needs of the JDK; bin/kagami passes the same -->
     <chronicle.jvm>--add-opens=java.base/java.lang.reflect=ALL-UNNAMED --add-exports=java.base/jdk.internal.ref=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED</chronicle.jvm>
-    <jdk.jvm></jdk.jvm>
+    <!-- As in bin/kagami. Without these options, Netty uses other buffers than it does in a broker. -->
+    <jdk.jvm>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jdk.jvm>
     <!-- except in the simulation, test JVMs are too short-lived to repay the optimizing compiler -->
     <test.jvm>-XX:TieredStopAtLevel=1</test.jvm>
     <pages.jvm></pages.jvm>
@@ -230,21 +233,20 @@
   <build>
     <pluginManagement>
       <plugins>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-clean-plugin</artifactId><version>3.4.1</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
         <plugin>
-          <groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version>
+          <groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version>
           <configuration><archive><manifest><addDefaultImplementationEntries>true</addDefaultImplementationEntries></manifest></archive></configuration>
         </plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-install-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-site-plugin</artifactId><version>3.21.0</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-assembly-plugin</artifactId><version>3.7.1</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-install-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-site-plugin</artifactId><version>3.22.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-assembly-plugin</artifactId><version>3.8.0</version></plugin>
         <plugin>
-          <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId><version>3.14.0</version>
+          <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version>
           <configuration>
             <!-- javac runs in Maven's JVM; .mvn/jvm.config exports the packages that Error Prone needs -->
-            <release>17</release>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <compilerArgs>
@@ -254,7 +256,8 @@
               <arg>-XDstringConcat=inline</arg>
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
-              <arg>-Xplugin:ErrorProne -Xep:FutureReturnValueIgnored:OFF -Xep:MissingSummary:OFF -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:MissingOverride:ERROR -Xep:EqualsGetClass:ERROR -Xep:IntLongMath:ERROR -Xep:DefaultCharset:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:ReferenceEquality:ERROR -Xep:ThreadJoinLoop:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:StringSplitter:OFF ${errorprone.foreign} -XepExcludedPaths:.*/target/generated-.*|(?!.*\b(${lint.files})\.java).*</arg>
+              <!-- IfChainToSwitch and UnnamedVariable only prefer a newer syntax. -->
+              <arg>-Xplugin:ErrorProne -Xep:FutureReturnValueIgnored:OFF -Xep:MissingSummary:OFF -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:MissingOverride:ERROR -Xep:EqualsGetClass:ERROR -Xep:IntLongMath:ERROR -Xep:DefaultCharset:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:ReferenceEquality:ERROR -Xep:ThreadJoinLoop:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:StringSplitter:OFF -Xep:IfChainToSwitch:OFF -Xep:UnnamedVariable:OFF ${errorprone.foreign} -XepExcludedPaths:.*/target/generated-.*|.*/(${lint.skipped})\.java</arg>
             </compilerArgs>
             <annotationProcessorPaths>
               <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
@@ -262,7 +265,7 @@
           </configuration>
         </plugin>
         <plugin>
-          <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId><version>3.5.3</version>
+          <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version>
           <configuration>
             <!-- seeds are fixed, so jqwik needs no database of failures, which several JVMs would write.
                  Surefire can report success for a JVM that ran out of memory and skipped its remaining classes, unless that JVM exits. -->
@@ -273,7 +276,7 @@
           </configuration>
         </plugin>
         <plugin>
-          <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>2.44.5</version>
+          <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.12.0</version>
           <configuration>
             <java>
               <!-- also removes unused imports -->
@@ -284,12 +287,12 @@
             </java>
           </configuration>
         </plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-enforcer-plugin</artifactId><version>3.5.0</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-antrun-plugin</artifactId><version>3.1.0</version></plugin>
-        <!-- later versions of these two need Maven 3.9 -->
-        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>buildnumber-maven-plugin</artifactId><version>3.3.1</version></plugin>
-        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>license-maven-plugin</artifactId><version>2.7.1</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-enforcer-plugin</artifactId><version>3.8.0</version></plugin>
+        <!-- It warns of every Maven property when it exports its own, so .mvn/jvm.config shows only its errors. -->
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-antrun-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>buildnumber-maven-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>license-maven-plugin</artifactId><version>2.11.0</version></plugin>
         <plugin><groupId>org.cyclonedx</groupId><artifactId>cyclonedx-maven-plugin</artifactId><version>2.9.3</version></plugin>
       </plugins>
     </pluginManagement>
@@ -309,6 +312,12 @@
                   <arg value="${lint.since}"/>
                 </exec>
                 <condition property="lint.files" value="${changed.files}" else=".*"><equals arg1="${changed.status}" arg2="0"/></condition>
+                <exec executable="${maven.multiModuleProjectDirectory}/.ci/changed" failifexecutionfails="false"
+                      outputproperty="unchanged.files" errorproperty="unchanged.error" resultproperty="unchanged.status">
+                  <arg value="${lint.since}"/>
+                  <arg value="--invert"/>
+                </exec>
+                <condition property="lint.skipped" value="${unchanged.files}" else=""><equals arg1="${unchanged.status}" arg2="0"/></condition>
               </target>
             </configuration>
           </execution>
@@ -322,8 +331,8 @@
             <goals><goal>enforce</goal></goals>
             <configuration>
               <rules>
-                <requireMavenVersion><version>3.8</version></requireMavenVersion>
-                <requireJavaVersion><version>17</version></requireJavaVersion>
+                <requireMavenVersion><version>3.10</version></requireMavenVersion>
+                <requireJavaVersion><version>25</version></requireJavaVersion>
                 <requirePluginVersions><phases>clean,verify</phases></requirePluginVersions>
                 <dependencyConvergence/>
                 <bannedDependencies>
@@ -367,12 +376,6 @@
   </build>
 
   <profiles>
-    <profile>
-      <!-- As in bin/kagami. Without these options, Netty uses other buffers than it does in a broker. -->
-      <id>jdk-24</id>
-      <activation><jdk>[24,)</jdk></activation>
-      <properties><jdk.jvm>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jdk.jvm></properties>
-    </profile>
     <profile>
       <!-- Huge pages save CPU time, as in .mvn/jvm.config. Only Linux knows the option, and a JVM warns if the kernel has disabled them. -->
       <id>huge-pages</id>

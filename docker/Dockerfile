@@ -1,12 +1,12 @@
 # Kagami from a checkout: docker build -f docker/Dockerfile --build-arg COMMIT=$(git rev-parse HEAD) -t kagami:0.10.0 .
-FROM maven:3.9-eclipse-temurin-17 AS build
+FROM maven:3.10-eclipse-temurin-25 AS build
 WORKDIR /src
 COPY . .
 # The build context has no .git.
 ARG COMMIT=unknown
 RUN mvn -B -q -pl cli -am package -Dmaven.test.skip=true "-Dgit.commit.id=$COMMIT"
 
-FROM eclipse-temurin:17-jre
+FROM eclipse-temurin:25-jre
 # The Helm chart reads a pod's zone with curl, which not every release of the base image has.
 RUN command -v curl || (apt-get update && apt-get install -y --no-install-recommends curl && rm -r /var/lib/apt/lists/*)
 # A new volume takes the owner of its mount point, so the data directories of Kafka's images exist too.

@@ -9,8 +9,8 @@
 
   <properties>
     <jmh.version>1.37</jmh.version>
-    <bouncycastle.version>1.84</bouncycastle.version>
-    <kerby.version>2.1.0</kerby.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
+    <kerby.version>2.1.2</kerby.version>
     <!-- the test JVMs mostly wait for other processes -->
     <test.forks>2</test.forks>
     <!-- LayeringTest holds all classes, and a growing heap costs it several full collections -->
@@ -57,13 +57,13 @@
     </dependency>
     <!-- an embedded S3 server, with only the libraries that its file system back end needs -->
     <dependency>
-      <groupId>org.gaul</groupId><artifactId>s3proxy</artifactId><version>4.1.0</version><scope>test</scope>
+      <groupId>org.gaul</groupId><artifactId>s3proxy</artifactId><version>4.4.0</version><scope>test</scope>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
-    <dependency><groupId>jakarta.servlet</groupId><artifactId>jakarta.servlet-api</artifactId><version>6.0.0</version><scope>test</scope></dependency>
-    <dependency><groupId>tools.jackson.dataformat</groupId><artifactId>jackson-dataformat-xml</artifactId><version>3.2.2</version><scope>test</scope></dependency>
+    <dependency><groupId>jakarta.servlet</groupId><artifactId>jakarta.servlet-api</artifactId><version>6.1.0</version><scope>test</scope></dependency>
+    <dependency><groupId>tools.jackson.dataformat</groupId><artifactId>jackson-dataformat-xml</artifactId><version>3.3.1</version><scope>test</scope></dependency>
     <dependency>
-      <groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.7.1-jre</version><scope>test</scope>
+      <groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.8.0-jre</version><scope>test</scope>
       <exclusions><exclusion><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></exclusion></exclusions>
     </dependency>
     <!-- prepares buckets, and is the baseline of their benchmark -->

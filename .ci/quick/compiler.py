@@ -17,7 +17,7 @@ import classfile
 import maven
 from maven import OUTPUT, TOOLS, digest, jdk
 
-FLAGS = ["--release", "17", "-encoding", "UTF-8", "-g", "-parameters", "-XDstringConcat=inline", "-proc:none"]
+FLAGS = ["--release", "25", "-encoding", "UTF-8", "-g", "-parameters", "-XDstringConcat=inline", "-proc:none"]
 
 # The ClassFiles of all sources that this run has brought up to date, by name.
 classes = {}
@@ -116,8 +116,7 @@ def build(module, kind):
     root, output, saved = module / "src" / kind / "java", module / OUTPUT / kind, module / OUTPUT / f"{kind}.state"
     path = class_path(module, kind)
     # Compilers number lambdas differently, and a mutant must match the class that it replaces.
-    newer = [str(maven.jdk_version())] if maven.jdk_version() > 17 else []
-    setup = digest(*FLAGS, *newer, *(each.name for each in path))
+    setup = digest(*FLAGS, str(maven.jdk_version()), *(each.name for each in path))
     previous, state, resources = pickle.loads(saved.read_bytes()) if saved.exists() else (None, {}, set())
     if previous != setup or not output.exists():
         state = {}

@@ -41,8 +41,8 @@ def commit():
 
 
 def is_active(profile):
-    file, versions = profile.findtext("activation/file/exists"), profile.findtext("activation/jdk")
-    return (file and Path(file).exists()) or (versions and jdk_version() >= int(versions.strip("[,)")))
+    file = profile.findtext("activation/file/exists")
+    return file and Path(file).exists()
 
 
 def expand(module, text, overrides=()):

@@ -8,6 +8,7 @@ import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URI;
 import java.net.URL;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -119,9 +120,10 @@ class LogDirsTest {
         List<String> found = new ArrayList<>();
         answer.results().stream()
                 .filter(each -> each.logDir().equals(directory.toString()))
-                .forEach(each -> each.topics().forEach(topic -> topic.partitions()
-                        .forEach(partition -> found.add(topic.name() + "-" + partition.partitionIndex()
-                                + (partition.isFutureKey() ? " to be" : "")))));
+                .forEach(each -> each.topics()
+                        .forEach(topic -> topic.partitions()
+                                .forEach(partition -> found.add(topic.name() + "-" + partition.partitionIndex()
+                                        + (partition.isFutureKey() ? " to be" : "")))));
         return new TreeSet<>(found);
     }
 
@@ -181,7 +183,7 @@ class LogDirsTest {
                 new MetadataRequestData().setTopics(List.of(new MetadataRequestTopic().setName(topic)));
         MetadataResponseData answer = (MetadataResponseData) client.call(ApiKeys.METADATA, 9, request);
         return answer.topics().find(topic).partitions().stream()
-                .sorted(Comparator.comparing(MetadataResponsePartition::partitionIndex))
+                .sorted(Comparator.comparingInt(MetadataResponsePartition::partitionIndex))
                 .map(MetadataResponsePartition::leaderEpoch)
                 .toList();
     }
@@ -255,7 +257,8 @@ class LogDirsTest {
 
     /** Fails when the status is not 200. */
     private String readiness() throws IOException {
-        URL url = new URL("http://127.0.0.1:" + broker.metricsAddress().getPort() + "/health/ready");
+        URL url = URI.create("http://127.0.0.1:" + broker.metricsAddress().getPort() + "/health/ready")
+                .toURL();
         try (InputStream body = url.openStream()) {
             return new String(body.readAllBytes(), StandardCharsets.UTF_8);
         }

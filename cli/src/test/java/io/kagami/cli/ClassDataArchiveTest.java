@@ -27,8 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The launcher's class-data archive, at paths with spaces. Most tests replace the JVM with a script that prints how it was started. */
 class ClassDataArchiveTest {
-    private static final String FAKE_JAVA =
-            """
+    private static final String FAKE_JAVA = """
             #!/bin/sh
             mode=plain
             for word in "$@"; do
@@ -81,7 +80,7 @@ class ClassDataArchiveTest {
         chmod(write(installation.resolve("bin/kagami"), Files.readString(Path.of("bin/kagami"))), "r-x------");
         write(installation.resolve("lib/cli.jar"), "one");
         chmod(write(jdk.resolve("bin/java"), FAKE_JAVA), "r-x------");
-        write(jdk.resolve("release"), "JAVA_VERSION=\"17.0.1\"\n");
+        write(jdk.resolve("release"), "JAVA_VERSION=\"25.0.1\"\n");
         write(jdk.resolve("lib/server/classes.jsa"), "");
         write(jdk.resolve("dumps"), "");
         Path home = Files.createTempDirectory(dir, "a home");
@@ -174,7 +173,7 @@ class ClassDataArchiveTest {
     @Test
     void eachJdkHasItsOwnEntryAndOldEntriesAreRemoved() throws Exception {
         createArchive();
-        for (int version = 18; version < 26; version++) {
+        for (int version = 26; version < 34; version++) {
             write(jdk.resolve("release"), "JAVA_VERSION=\"" + version + "\"\n");
             assertThat(mode()).isEqualTo("recording");
         }

@@ -1,6 +1,7 @@
 package io.kagami.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.linesOf;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import java.io.File;
@@ -72,7 +73,7 @@ class ScriptTest {
         }
     }
 
-    /** The Java that runs the tests, and any other one that is installed beside it. */
+    /** The Java that runs the tests, and any other supported one that is installed beside it. */
     static Stream<Path> javaHomes() throws IOException {
         Path own = Path.of(System.getProperty("java.home")).toRealPath();
         try (Stream<Path> siblings = Files.list(own.getParent())) {
@@ -80,11 +81,17 @@ class ScriptTest {
                     Stream.of(own),
                     siblings
                             .filter(path -> !Files.isSymbolicLink(path) && Files.isExecutable(path.resolve("bin/java")))
-                            .filter(path -> !path.equals(own))
+                            .filter(path -> !path.equals(own) && isSupported(path))
                             .sorted()
                             .toList()
                             .stream());
         }
+    }
+
+    private static boolean isSupported(Path javaHome) {
+        return Files.isRegularFile(javaHome.resolve("release"))
+                && linesOf(javaHome.resolve("release")).stream()
+                        .anyMatch(line -> line.matches("JAVA_VERSION=\"(2[5-9]|[3-9]\\d).*"));
     }
 
     @ParameterizedTest
@@ -143,7 +150,7 @@ class ScriptTest {
     void onlyASmallServerWithDefaultsGetsTheSerialCollector(
             int cores, String variable, String value, String collector, @TempDir Path jdk) throws Exception {
         Path bin = Files.createDirectories(jdk.resolve("bin"));
-        Files.writeString(jdk.resolve("release"), "JAVA_VERSION=\"17.0.1\"\n");
+        Files.writeString(jdk.resolve("release"), "JAVA_VERSION=\"25.0.1\"\n");
         for (Path script : List.of(
                 Files.writeString(bin.resolve("java"), "#!/bin/sh\nprintf '%s\\n' \"$@\"\n"),
                 Files.writeString(bin.resolve("nproc"), "#!/bin/sh\necho " + cores + "\n"))) {
@@ -184,10 +191,10 @@ class ScriptTest {
         Path java = Files.createDirectories(dir.resolve("old/bin")).resolve("java");
         Files.writeString(java, "#!/bin/sh\nexit 0\n");
         assumeThat(java.toFile().setExecutable(true)).isTrue();
-        Files.writeString(dir.resolve("old/release"), "JAVA_VERSION=\"11.0.2\"\n");
+        Files.writeString(dir.resolve("old/release"), "JAVA_VERSION=\"24.0.2\"\n");
         Ran ran = run(dir.resolve("old"), home.resolve("bin/kagami"), "--version");
         assertThat(ran.code()).isEqualTo(1);
-        assertThat(ran.err()).contains("Java 17 or later is required", "Java 11");
+        assertThat(ran.err()).contains("Java 25 or later is required", "Java 24");
         assertThat(run(dir.resolve("none"), home.resolve("bin/kagami"), "--version")
                         .err())
                 .contains("JAVA_HOME is", "no bin/java");

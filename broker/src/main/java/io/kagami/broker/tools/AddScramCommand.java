@@ -71,7 +71,7 @@ public final class AddScramCommand {
     }
 
     /** Reads the first line of the file, the terminal or standard input. An argument would show in the process list. */
-    @SuppressWarnings("SystemConsoleNull") // null without a terminal on JDK 17
+    @SuppressWarnings("SystemConsoleNull") // only JDK 22 to 24 have a console without a terminal
     private static String readPassword(String file) throws IOException {
         String password;
         if (file.isEmpty() && System.console() != null) {

@@ -30,7 +30,7 @@ public final class KafkaJars {
     public static final List<String> VERSIONS = List.of("2.1.1", "2.8.2", "3.9.1", "4.3.1", "4.4.0");
 
     /** The same plugin version as in the build of this project, so that a machine that built it has it already. */
-    private static final String GOAL = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath";
+    private static final String GOAL = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath";
 
     private static final long TIMEOUT_MINUTES = 15;
     private static final Pattern JAR_URL = Pattern.compile("://\\S+/([\\w.-]+\\.jar)");
@@ -129,7 +129,7 @@ public final class KafkaJars {
         } catch (IOException e) {
             throw new DemoFailed(
                     "Cannot run " + mvn + " to download the jars of Kafka " + version
-                            + ": install Apache Maven 3.8 or later and put it on PATH (" + e.getMessage() + ")",
+                            + ": install Apache Maven 3.10 or later and put it on PATH (" + e.getMessage() + ")",
                     e);
         }
         Process watched = process;

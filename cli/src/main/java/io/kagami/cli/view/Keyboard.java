@@ -13,7 +13,7 @@ public interface Keyboard {
     String readLine(String prompt);
 
     /** Reads a line without echoing it. Also returns null if the echo cannot be turned off. */
-    @SuppressWarnings("SystemConsoleNull") // null without a terminal on JDK 17
+    @SuppressWarnings("SystemConsoleNull") // only JDK 22 to 24 have a console without a terminal
     default String readPassword(String prompt) {
         char[] typed = System.console() == null ? null : System.console().readPassword("%s", prompt);
         return typed == null ? null : new String(typed);

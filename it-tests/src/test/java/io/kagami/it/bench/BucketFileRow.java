@@ -84,7 +84,7 @@ record BucketFileRow() implements Row {
                     "mvn",
                     "-B",
                     "-N",
-                    "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy",
+                    "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy",
                     "-Dartifact=org.apache.kafka:kafka-storage:" + Lab.KAFKA_VERSION + ":jar:test",
                     "-DoutputDirectory=" + jar.getParent());
             try (Child maven = Child.start("Maven", command, Map.of(), lab.dir("plug-in.log"))) {

@@ -132,8 +132,11 @@ class DecodeBudgetTest {
                     .writeInt(65_536);
         });
         // compact length of five bytes that overflows 32 bits
-        refused((short) 3, (short) 9, "longer than 32 bits", buf -> buf.writeInt(-1)
-                .writeByte(0x7f));
+        refused(
+                (short) 3,
+                (short) 9,
+                "longer than 32 bits",
+                buf -> buf.writeInt(-1).writeByte(0x7f));
         // 2^31 tagged fields
         refused((short) 3, (short) 9, "tagged fields", buf -> {
             buf.writeByte(0).writeByte(0).writeByte(0).writeByte(0); // null topics, three booleans
@@ -145,9 +148,11 @@ class DecodeBudgetTest {
             buf.writeByte(2).writeByte(7).writeByte(0).writeByte(7).writeByte(0);
         });
         // a string longer than the frame
-        refused((short) 3, (short) 0, "32767 bytes", buf -> buf.writeInt(1)
-                .writeShort(Short.MAX_VALUE)
-                .writeByte('x'));
+        refused(
+                (short) 3,
+                (short) 0,
+                "32767 bytes",
+                buf -> buf.writeInt(1).writeShort(Short.MAX_VALUE).writeByte('x'));
         // null where it must not be
         refused((short) 9, (short) 1, "group_id", buf -> buf.writeShort(-1).writeInt(0));
     }
@@ -215,7 +220,7 @@ class DecodeBudgetTest {
     }
 
     private static long allocated(Runnable work) {
-        long thread = Thread.currentThread().getId();
+        long thread = Thread.currentThread().threadId();
         long before = THREADS.getThreadAllocatedBytes(thread);
         work.run();
         return THREADS.getThreadAllocatedBytes(thread) - before;

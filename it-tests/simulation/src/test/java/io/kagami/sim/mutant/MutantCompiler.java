@@ -71,7 +71,7 @@ final class MutantCompiler {
     private static List<String> options() {
         String classPath = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
         return List.of(
-                "-source", "17", "-target", "17", "-proc:none", "-nowarn", "-Xlint:none", "-classpath", classPath);
+                "-source", "25", "-target", "25", "-proc:none", "-nowarn", "-Xlint:none", "-classpath", classPath);
     }
 
     /** All identity hashes are equal in the simulation's JVM. The type inference of javac 17 then rejects some valid code, so a slower run decides. */

@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Runs the events of all simulated processes one at a time, ordered by simulated time. Java 17 has no continuations, so a task that waits keeps its
+ * Runs the events of all simulated processes one at a time, ordered by simulated time. Java has no public continuations, so a task that waits keeps its
  * {@link Strand}, and another strand takes over the event loop. Exactly one strand runs at any moment, and the seed decides which.
  *
  * <p>The thread that creates the scheduler is the driver. Time passes only while it waits. One scheduler exists at a time.
@@ -224,7 +224,7 @@ public final class Scheduler implements AutoCloseable {
 
     /** Makes the suspended tasks of an ended process unwind. */
     void unwind(SimProcess process) {
-        carriers.stream().filter(strand -> strand.process == process).forEach(Strand::wake);
+        carriers.stream().filter(strand -> process.equals(strand.process)).forEach(Strand::wake);
     }
 
     private Event peek() {

@@ -182,10 +182,10 @@ final class UndoWorld extends TargetWorld {
         source.groups.committed.clear();
     }
 
-    /** @param toTimeMs null for none */
     /** What the operator confirms with each undo. */
     final Set<Permit> vouched = EnumSet.of(Permit.CONSUMERS_STOPPED, Permit.ACCEPT_MARKERS);
 
+    /** @param toTimeMs null for none */
     MirrorTopicsRequest request(String topics, Long toTimeMs, Permit... permits) {
         return new MirrorTopicsRequest(
                         MirrorWorld.MIRROR,
