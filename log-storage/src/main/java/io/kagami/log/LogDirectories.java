@@ -84,18 +84,16 @@ public final class LogDirectories implements LogDirectory {
                 .toList();
     }
 
-    /** As {@link #salvage}, but it waits for evicted batches, and copies none of the prefix. */
-    public Optional<SalvageFile> salvageOffloaded(LogName name, long from, long to, Optional<PinnedPrefix> prefix) {
+    /** As {@link #salvage}, but it waits for the downloads of evicted batches. */
+    public Optional<SalvageFile> salvageOffloaded(LogName name, long from, long to) {
         FileLogDirectory directory = holder(name);
-        PartitionLog log = directory.existing(name);
-        SalvageFiles files = new SalvageFiles(disk, directory.root(), true);
-        return prefix.isPresent() ? files.copyAfter(prefix.get(), log, from, to) : files.copy(log, from, to);
+        return new SalvageFiles(disk, directory.root(), true).copy(directory.existing(name), from, to);
     }
 
     /** A broker needs one instance, which caches the names of the files. */
     public RetainedSegments newRetainedSegments() {
         return new RetainedSegments(
-                disk, () -> open().stream().map(FileLogDirectory::root).toList(), this);
+                disk, () -> open().stream().map(FileLogDirectory::root).toList());
     }
 
     /** A broker needs one instance, which remembers the positions of its reads. */
@@ -380,7 +378,10 @@ public final class LogDirectories implements LogDirectory {
         }
         Map<FileLogDirectory, List<NewLog>> shares = new HashMap<>();
         for (NewLog log : wanted) {
-            shares.computeIfAbsent(placeFor(log.name(), online), any -> new ArrayList<>())
+            List<FileLogDirectory> beside = log.beside().stream()
+                    .flatMap(other -> online.stream().filter(each -> each.get(other).isPresent()))
+                    .toList();
+            shares.computeIfAbsent(placeFor(log.name(), beside.isEmpty() ? online : beside), any -> new ArrayList<>())
                     .add(log);
         }
         RecoveryLoop.forEach(disk, shares.size(), shares.keySet(), directory -> {

@@ -35,8 +35,16 @@ public interface LogDirectory extends AutoCloseable {
     /** Creates an empty log; durable (directory and partition.metadata forced) on return. */
     PartitionLog create(LogName name, UUID topicId, LogOptions options);
 
-    /** A log that there is to be. */
-    record NewLog(LogName name, UUID topicId, LogOptions options) {}
+    /**
+     * A log that there is to be.
+     *
+     * @param beside a log whose segments it will link, so that it belongs in the same directory
+     */
+    record NewLog(LogName name, UUID topicId, LogOptions options, Optional<LogName> beside) {
+        public NewLog(LogName name, UUID topicId, LogOptions options) {
+            this(name, topicId, options, Optional.empty());
+        }
+    }
 
     /**
      * As {@link #create} for many, which share what it costs to make names durable. One that cannot be created is not there afterwards;

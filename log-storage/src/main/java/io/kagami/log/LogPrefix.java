@@ -1,5 +1,9 @@
 package io.kagami.log;
 
+import io.kagami.log.core.ProducerSnapshot;
+import io.kagami.log.core.ProducerEntry;
+import java.io.IOException;
+import java.util.List;
 import java.nio.ByteBuffer;
 
 /**
@@ -7,4 +11,15 @@ import java.nio.ByteBuffer;
  *
  * @param producers a producer snapshot at the end of the range
  */
-public record LogPrefix(EvictedRange range, ByteBuffer producers) {}
+public record LogPrefix(EvictedRange range, ByteBuffer producers) {
+    /** The producers whose transactions continue after the range. */
+    public List<Long> openProducers() throws IOException {
+        try {
+            return ProducerSnapshot.read(producers.slice(), Long.MAX_VALUE).table().openEntries().stream()
+                    .map(ProducerEntry::producerId)
+                    .toList();
+        } catch (ProducerSnapshot.Unreadable e) {
+            throw new IOException(e);
+        }
+    }
+}

@@ -78,6 +78,17 @@ public interface PartitionLog {
         return appendMirroredUpTo(leaderEpoch, batches);
     }
 
+    /**
+     * Continues this log with a sealed segment of another one, without a copy of its batches. Both logs then have the same file, which neither of them
+     * changes. An empty log starts at that segment; any other must end there.
+     *
+     * @param original a view of a flushed log
+     * @return false if the caller must copy the batches
+     */
+    default boolean appendLinked(LogView original, long baseOffset) {
+        return false;
+    }
+
     /** What is known of the producers; to be looked at, not changed. */
     ProducerTable producers();
 

@@ -27,9 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps ranges of logs through their truncation, in one file for each segment. A segment that the truncation deletes is kept as a hard link, and one
- * that it shortens as a copy. An evicted range has a file that only names its pin.
- * A file gets its name only when it is complete. One thread uses this class, and its methods block.
+ * Reads and deletes the files in which releases up to 0.10.0 have retained the records of a handover or an undo, one for each segment. An evicted
+ * range has a file that only names its pin. One thread uses this class, and its methods block.
  */
 public final class RetainedSegments {
     private static final Logger LOG = LoggerFactory.getLogger(RetainedSegments.class);
@@ -39,7 +38,7 @@ public final class RetainedSegments {
 
     private static final String FORMAT_8_DIRECTORY = SavedRange.DIRECTORY + "/handover";
     private static final String TEMPORARY = "segment" + Checkpoint.TEMPORARY;
-    private static final int CHUNK_BYTES = 1 << 20;
+
 
     private static final Pattern NAME =
             Pattern.compile("(\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12})-(\\d{1,9})"
@@ -74,15 +73,15 @@ public final class RetainedSegments {
 
     private final Disk disk;
     private final Supplier<List<Path>> roots;
-    private final LogDirectory logs;
+
     private final Set<Path> loaded = new HashSet<>();
     private final Map<TailId, NavigableMap<Long, Part>> parts = new LinkedHashMap<>();
 
     /** @param roots the log directories that are online */
-    RetainedSegments(Disk disk, Supplier<List<Path>> roots, LogDirectory logs) {
+    RetainedSegments(Disk disk, Supplier<List<Path>> roots) {
         this.disk = disk;
         this.roots = roots;
-        this.logs = logs;
+        
     }
 
     /** The keys that have files. */
@@ -158,9 +157,7 @@ public final class RetainedSegments {
         return files;
     }
 
-    private static Path temporary(Path root) {
-        return root.resolve(DIRECTORY).resolve(TEMPORARY);
-    }
+
 
     private void add(TailId key, Part part) {
         parts.computeIfAbsent(key, any -> new TreeMap<>()).put(part.from, part);
@@ -176,66 +173,9 @@ public final class RetainedSegments {
                 .filter(part -> offset < part.to);
     }
 
-    /**
-     * Durably keeps the batches of [from, to) that are not kept yet.
-     *
-     * @param from the offset to which the log will be truncated, or 0 if it will be emptied
-     * @param ahead whether to keep only the segment that needs a copy, while the log still grows
-     * @throws NotLocalException if the {@link #firstGap} is evicted
-     */
-    public void retain(TailId key, String topic, long from, long to, boolean ahead) throws IOException {
-        load();
-        SegmentedLog log = logOf(key, topic, to);
-        Path root = log.chain().directory().getParent();
-        disk.createDirectory(root.resolve(DIRECTORY));
-        for (long offset = from; offset < to; offset = covering(key, offset).orElseThrow().to) {
-            if (covering(key, offset).isPresent()) {
-                continue;
-            }
-            SegmentedView view = log.view();
-            view.requireLocal(offset);
-            SegmentList segments = view.segments();
-            int index = segments.floor(Math.max(offset, view.startOffset()));
-            Segment segment = segments.get(index);
-            boolean deleted = from == 0 || segment.baseOffset() > from;
-            if (deleted && ahead) {
-                break;
-            }
-            long segmentEnd =
-                    index + 1 < segments.count() ? segments.get(index + 1).baseOffset() : view.endOffset();
-            Long next = partsOf(key).higherKey(offset);
-            long end = Math.min(Math.min(to, segmentEnd), next == null ? to : next);
-            if (end <= offset) {
-                throw new IOException("the log was truncated to offset " + segmentEnd);
-            }
-            try {
-                // A link would also keep the placeholders of a damaged range, which a read refuses.
-                boolean linked =
-                        deleted && end == segmentEnd && view.damage().isEmpty() && link(segment, temporary(root));
-                Part part = new Part(
-                        root,
-                        DIRECTORY,
-                        key,
-                        offset,
-                        end,
-                        linked ? segment.size() : copy(log, offset, end, temporary(root)),
-                        false);
-                disk.rename(temporary(root), part.file);
-                add(key, part);
-            } finally {
-                disk.delete(temporary(root));
-            }
-        }
-        disk.forceDirectory(root.resolve(DIRECTORY));
-        disk.forceDirectory(root);
-    }
 
-    private SegmentedLog logOf(TailId key, String topic, long to) throws IOException {
-        return (SegmentedLog) logs.get(new LogName(topic, key.partition()))
-                .filter(found ->
-                        found.topicId().equals(key.topicId()) && found.view().endOffset() >= to)
-                .orElseThrow(() -> new IOException("the log is offline, or ends below offset " + to));
-    }
+
+
 
     /** The first offsets of [from, to) that are not kept yet. */
     public Span firstGap(TailId key, long from, long to) {
@@ -247,25 +187,7 @@ public final class RetainedSegments {
         return new Span(offset, next == null ? to : Math.min(to, next));
     }
 
-    /**
-     * Records that a pin keeps a gap, unless another call has filled it. The next {@link #retain} makes that durable.
-     *
-     * @param header the file's content, in case it becomes a salvage file
-     */
-    public void addPinned(TailId key, String topic, Span span, ByteBuffer header) throws IOException {
-        if (!firstGap(key, span.from(), span.to()).equals(span)) {
-            return;
-        }
-        Path root = logOf(key, topic, span.to()).chain().directory().getParent();
-        Part part = new Part(root, DIRECTORY, key, span.from(), span.to(), header.remaining(), true);
-        disk.delete(temporary(root));
-        try (DiskFile out = disk.open(temporary(root))) {
-            out.write(header, 0);
-            out.force();
-        }
-        disk.rename(temporary(root), part.file);
-        add(key, part);
-    }
+
 
     /** The ranges that pins keep, ascending. */
     public List<Span> pinned(TailId key) {
@@ -283,32 +205,9 @@ public final class RetainedSegments {
                 .findFirst();
     }
 
-    /** False if the file system has no links, or compaction has just replaced the file. */
-    private boolean link(Segment segment, Path link) throws IOException {
-        if (segment.size() == 0 || !disk.link(segment.path(), link)) {
-            return false;
-        }
-        try (DiskFile file = disk.open(link)) {
-            file.force();
-            return file.size() == segment.size();
-        }
-    }
 
-    private long copy(SegmentedLog log, long from, long to, Path target) throws IOException {
-        disk.delete(target);
-        try (DiskFile out = disk.open(target)) {
-            new LogReader(log::view, Check.ALL, CHUNK_BYTES).scan(from, to, batches -> {
-                if (!log.space().admits(Writer.REWRITE, batches.remaining())) {
-                    throw new IOException("no space is left for a copy of one segment; free space on "
-                            + log.space().usage());
-                }
-                out.write(batches, out.size());
-                return true;
-            });
-            out.force();
-            return out.size();
-        }
-    }
+
+
 
     /**
      * Returns verified batches from the one that contains the offset, or the first after a compaction gap. The buffer is empty if they are pinned, or not kept.
@@ -326,6 +225,12 @@ public final class RetainedSegments {
             }
         }
         return ByteBuffer.allocate(0);
+    }
+
+    /** The offsets from the first file up to the first gap. */
+    public Span span(TailId key) {
+        long from = parts.get(key).firstKey();
+        return new Span(from, firstGap(key, from, Long.MAX_VALUE).from());
     }
 
     /** The end offset of the first file. */

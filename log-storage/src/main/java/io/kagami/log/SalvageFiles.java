@@ -54,20 +54,10 @@ final class SalvageFiles {
      * @throws NotLocalException when a part of the range is evicted, and cannot be read now
      */
     Optional<SalvageFile> copy(PartitionLog log, long from, long to) {
-        return store(rangeOf(log, from, to, ""), out -> write(log, from, to, new HashSet<>(), out));
+        return store(rangeOf(log, from, to, ""), out -> write(log, from, to, out));
     }
 
-    /** As {@link #copy}, of the batches after the prefix. The size includes the prefix. */
-    Optional<SalvageFile> copyAfter(PinnedPrefix prefix, PartitionLog log, long from, long to) {
-        EvictedRange pinned = prefix.batches().range();
-        return store(rangeOf(log, from, to, ""), out -> {
-                    append(out, prefix.header());
-                    write(log, pinned.endOffset(), to, new HashSet<>(prefix.openProducers()), out);
-                    out.finish();
-                    prefix.pin().run();
-                })
-                .map(file -> new SalvageFile(file.path(), file.sha256(), file.bytes() + pinned.sizeInBytes()));
-    }
+
 
     /** As {@link #copy}, of bytes that are not in the log. */
     SalvageFile keep(PartitionLog log, long from, long to, String suffix, ByteBuffer bytes) {
@@ -180,8 +170,8 @@ final class SalvageFiles {
         }
     }
 
-    /** @param open the producers whose transactions have begun in the file */
-    private void write(PartitionLog log, long from, long to, Set<Long> open, Output out) throws IOException {
+    private void write(PartitionLog log, long from, long to, Output out) throws IOException {
+        Set<Long> open = new HashSet<>();
         LogReader reader = new LogReader(log::view, Check.COLD, CHUNK_BYTES);
         long next = from;
         if (next < log.view().endOffset()) {

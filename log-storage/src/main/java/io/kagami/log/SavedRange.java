@@ -87,6 +87,11 @@ public record SavedRange(LogName log, UUID topicId, long from, long to, Reason r
         return tail.startsWith("-tailbackup") ? Reason.DUPLICATE : Reason.SALVAGE;
     }
 
+    /** False if it has bytes that are no valid batches. */
+    public boolean hasBatches() {
+        return file.toString().endsWith(BATCHES_ENDING);
+    }
+
     /** The name for other bytes of the same range. */
     Path fileWith(String digest) {
         String name = file.getFileName().toString();

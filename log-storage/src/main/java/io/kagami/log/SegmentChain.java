@@ -1,5 +1,6 @@
 package io.kagami.log;
 
+import io.kagami.log.segment.TrustedLoad;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ScarceFiles;
 import io.kagami.log.disk.Disk;
@@ -277,6 +278,32 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
         List<Segment> all = new ArrayList<>(older);
         all.addAll(segments.all());
         use(SegmentList.of(all));
+    }
+
+    /**
+     * Puts a sealed segment, whose flushed files have the suffix, in the place of the empty active one, and rolls.
+     *
+     * @return false if its indexes do not fit it; the active segment is then empty again
+     */
+    boolean adopt(String suffix, long endOffset, long nowMs) throws IOException {
+        long base = active.baseOffset();
+        SegmentList earlier = segments.first(segments.count() - 1);
+        active.detach();
+        active.close();
+        Segment.deleteDerivedFiles(disk, directory, base, "");
+        Segment.rename(disk, directory, base, suffix, "", true);
+        directoryChanged = true;
+        TrustedLoad.Loaded loaded = new TrustedLoad(disk, directory, settings, nowMs).load(base, base, false);
+        if (loaded != null && loaded.endOffset() == endOffset) {
+            use(earlier.plus(loaded.segment()));
+            rollUnsealed(endOffset, nowMs);
+            return true;
+        }
+        if (loaded != null) {
+            loaded.segment().close();
+        }
+        use(earlier.plus(Segment.create(disk, directory, base, settings, nowMs)));
+        return false;
     }
 
     /** Loads and flushes the files with these base offsets, and puts them in the place of adjacent detached segments. */

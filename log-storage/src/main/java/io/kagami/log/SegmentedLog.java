@@ -81,6 +81,9 @@ final class SegmentedLog implements PartitionLog {
     private CompletableFuture<Void> snapshotFlush = CompletableFuture.completedFuture(null);
     private Consumer<PartitionLog> onChanged;
     private boolean released;
+
+    /** A crash can undo the roll that follows a link, in either of the two logs. */
+    private boolean activeMayBeShared = true;
     private volatile boolean moved;
 
     SegmentedLog(
@@ -185,6 +188,7 @@ final class SegmentedLog implements PartitionLog {
     @Override
     public Appended append(ByteBuffer batches, int leaderEpoch) {
         requireOnline();
+        leaveSharedSegment();
         long next = endOffset;
         int limit = batches.limit();
         ProducerCheck check = new ProducerCheck(producers);
@@ -232,6 +236,7 @@ final class SegmentedLog implements PartitionLog {
     /** @param keptUntil null to write through the page cache */
     private Optional<Appended> appendCopy(int leaderEpoch, ByteBuffer batches, CompletionStage<?> keptUntil) {
         requireOnline();
+        leaveSharedSegment();
         long maxTimestampMs = 0;
         long next = endOffset;
         int limit = batches.limit();
@@ -270,6 +275,80 @@ final class SegmentedLog implements PartitionLog {
         removals.onRemoved(Math.min(leaderRemovedEnd, endOffset));
         publish();
         return appended;
+    }
+
+    @Override
+    public boolean appendLinked(LogView original, long baseOffset) {
+        requireOnline();
+        SegmentedView other = (SegmentedView) original;
+        int index = other.segments().floor(baseOffset);
+        Segment segment = other.segments().get(index);
+        if (segment.baseOffset() != baseOffset
+                || index + 1 == other.segments().count()
+                || (view.sizeInBytes() > 0 && endOffset != baseOffset)
+                || !other.damage().isEmpty()
+                || segment.integrity().isSuspect()) {
+            return false;
+        }
+        SegmentLink link = new SegmentLink(chain.disk(), chain.directory(), segment);
+        long linkedEnd = other.segments().get(index + 1).baseOffset();
+        ByteBuffer linkedProducers = other.producersAt(linkedEnd).orElse(null);
+        try {
+            boolean linked = linkedProducers != null && link.stage() && adopt(baseOffset, linkedEnd);
+            link.discard();
+            if (linked) {
+                continueAfter(other, baseOffset, linkedEnd, linkedProducers);
+            }
+            publish();
+            return linked;
+        } catch (IOException | ProducerSnapshot.Unreadable | InternalError e) {
+            throw goOffline(Fence.APPEND, e);
+        }
+    }
+
+    private boolean adopt(long baseOffset, long linkedEnd) throws IOException {
+        if (endOffset != baseOffset) {
+            restartAt(baseOffset);
+        } else if (chain.active().size() > 0) {
+            roll(clock.millis());
+        }
+        return chain.adopt(SegmentLink.STAGED, linkedEnd, clock.millis());
+    }
+
+    /** Takes from the other log what an append of the linked batches would have derived. */
+    private void continueAfter(SegmentedView other, long baseOffset, long linkedEnd, ByteBuffer linkedProducers)
+            throws IOException, ProducerSnapshot.Unreadable {
+        long removedEnd = Math.min(other.removals().endOffset(), linkedEnd);
+        if (removedEnd > baseOffset) {
+            removals.reserve(removedEnd);
+            removals.onRemoved(removedEnd);
+        }
+        ProducerTable table = ProducerMemory.PROCESS.newTable();
+        ProducerSnapshot.read(linkedProducers, linkedEnd, table);
+        producers.discard();
+        producers = table;
+        for (EpochHistory.Entry entry : other.epochs()
+                .truncateFromStart(baseOffset)
+                .truncateFromEnd(linkedEnd)
+                .entries()) {
+            epochs = epochs.assign(entry.epoch(), entry.startOffset());
+        }
+        endOffset = linkedEnd;
+        snapshots.take(endOffset, producers);
+    }
+
+    private void leaveSharedSegment() {
+        try {
+            if (activeMayBeShared
+                    && chain.active().size() > 0
+                    && chain.disk().exists(chain.active().path())
+                    && chain.disk().isShared(chain.active().path())) {
+                roll(clock.millis());
+            }
+            activeMayBeShared = false;
+        } catch (IOException e) {
+            throw goOffline(Fence.APPEND, e);
+        }
     }
 
     /** Whether no batch of an append can roll the segment, which saves a pass over their headers. */

@@ -1,5 +1,6 @@
 package io.kagami.broker.admin;
 
+import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.config.BrokerConfigs;
 import io.kagami.broker.config.ClientMetricsConfigs;
 import io.kagami.broker.config.ConfigResults;
@@ -79,7 +80,7 @@ final class ConfigHandler {
             addSubscriptions(reply);
         }
         if (asked(body, ConfigResource.Type.TOPIC)) {
-            cluster.image().topics().keySet().forEach(name -> add(reply, ConfigResource.Type.TOPIC, name));
+            cluster.image().topics().keySet().stream().filter(name -> !OwnTopics.isKept(name)).forEach(name -> add(reply, ConfigResource.Type.TOPIC, name));
         }
         for (ConfigResource.Type type : List.of(ConfigResource.Type.BROKER, ConfigResource.Type.BROKER_LOGGER)) {
             if (asked(body, type)) {

@@ -403,8 +403,9 @@ final class MetadataHandler {
         return IntStream.of(operations).map(operation -> 1 << operation).reduce(0, (a, b) -> a | b);
     }
 
+    /** Whether a request for all topics gets this one. */
     private static boolean isVisible(Access access, String topic) {
-        return access.allows(AclOperation.DESCRIBE, AclResource.TOPIC, topic);
+        return !OwnTopics.isKept(topic) && access.allows(AclOperation.DESCRIBE, AclResource.TOPIC, topic);
     }
 
     private static boolean checkDescribe(Access access, String topic) {

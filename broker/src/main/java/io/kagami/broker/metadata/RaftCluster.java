@@ -396,7 +396,7 @@ public final class RaftCluster implements Cluster {
     /** Internal topics wait for all voters, so they tell a new cluster from one that has unregistered a voter. */
     @Override
     public boolean awaitsFounders() {
-        return hasUnregisteredVoter() && image().topics().keySet().stream().noneMatch(OwnTopics::contains);
+        return hasUnregisteredVoter() && image().topics().keySet().stream().noneMatch(OwnTopics::holdsState);
     }
 
     private boolean hasUnregisteredVoter() {
@@ -461,7 +461,7 @@ public final class RaftCluster implements Cluster {
         List<List<Integer>> replicas = placement.choose(
                 image.brokers(), added, Platform.current().newRandom().nextInt());
         // A full broker still needs its coordinators.
-        Map<Integer, Long> demand = OwnTopics.contains(topic) ? Map.of() : room.demand(added, replicas);
+        Map<Integer, Long> demand = OwnTopics.holdsState(topic) ? Map.of() : room.demand(added, replicas);
         return room.reserve(this::image, demand).map(RaftCluster::refused).orElseGet(() -> propose(
                         record.apply(replicas))
                 .whenComplete((result, failure) -> room.release(demand)));

@@ -1,5 +1,6 @@
 package io.kagami.broker.mirror;
 
+import io.kagami.broker.mirror.kept.NodeKeptRanges;
 import io.kagami.broker.group.CoordinatorGroups;
 import io.kagami.broker.group.OffsetsTopic;
 import io.kagami.broker.group.core.offsets.OffsetRetention;
@@ -25,9 +26,9 @@ import io.kagami.broker.mirror.ports.ClusterPushes;
 import io.kagami.broker.mirror.ports.CoordinatorRecords;
 import io.kagami.broker.mirror.ports.LocalBroker;
 import io.kagami.broker.mirror.ports.MirrorChanges;
-import io.kagami.broker.mirror.ports.SalvageLoop;
-import io.kagami.broker.mirror.retain.ClusterSavedRanges;
-import io.kagami.broker.mirror.retain.OffloadedRanges;
+
+
+import io.kagami.broker.mirror.kept.OffloadedRanges;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.mirror.state.StateStore;
 import io.kagami.broker.mirror.verify.FindingReview;
@@ -100,7 +101,7 @@ public final class BrokerMirrors implements AutoCloseable {
     private final ClusterGroups groups;
     private final MirrorChanges changes;
     private final RunningMirrors engine;
-    private final SalvageLoop salvage;
+    
     private final ClusterPushes pushes;
     private final Inspections inspections;
     private final RecordVerifier verifier;
@@ -114,7 +115,7 @@ public final class BrokerMirrors implements AutoCloseable {
             LocalCluster metadata,
             CoordinatorGroups groups,
             NodeCheck nodes,
-            Optional<OffloadedRanges> offloaded,
+            NodeKeptRanges kept,
             BackupPoints points,
             Options options,
             MeterRegistry registry) {
@@ -127,15 +128,16 @@ public final class BrokerMirrors implements AutoCloseable {
         InternalTopic stateTopic = InternalTopic.states(cluster, options.statePartitions(), options.stateReplicas());
         InternalTopic ledgerTopic = InternalTopic.ledger(cluster, options.stateReplicas());
         this.internalTopics = List.of(stateTopic, ledgerTopic);
-        this.salvage = new SalvageLoop(partitions, offloaded);
+        
         this.states = new StateStore(node, stateTopic);
         states.start();
         this.ledger = new LedgerStore(node, ledgerTopic, nodes, registry);
         ledger.start();
+ kept.start(ledger);
         this.clock = node.clock();
         this.changes = new MirrorChanges(cluster, node.clock(), later);
-        this.local = new LocalBroker(cluster, partitions, salvage, changes);
-        this.pushes = new ClusterPushes(cluster, partitions, calls);
+        this.local = new LocalBroker(cluster, partitions, kept, changes);
+        this.pushes = new ClusterPushes(cluster, partitions, calls, kept.store());
         this.groups = new ClusterGroups(cluster, calls, groups, local);
         this.engine = new RunningMirrors(
                 new BrokerPorts(
@@ -149,7 +151,7 @@ public final class BrokerMirrors implements AutoCloseable {
                         states.lags(),
                         states.failovers(),
                         new CoordinatorRecords(),
-                        new ClusterSavedRanges(cluster, calls),
+                        kept.port(),
                         points),
                 calls::on,
                 options.engine().get(),
@@ -172,11 +174,11 @@ public final class BrokerMirrors implements AutoCloseable {
             LocalCluster metadata,
             CoordinatorGroups groups,
             NodeCheck nodes,
-            Optional<OffloadedRanges> offloaded,
+            NodeKeptRanges kept,
             BackupPoints points,
             Options options,
             MeterRegistry registry) {
-        BrokerMirrors mirrors = new BrokerMirrors(node, metadata, groups, nodes, offloaded, points, options, registry);
+        BrokerMirrors mirrors = new BrokerMirrors(node, metadata, groups, nodes, kept, points, options, registry);
         mirrors.awaitStates();
         node.cluster().listen(mirrors::onChange);
         return mirrors;
@@ -354,7 +356,7 @@ public final class BrokerMirrors implements AutoCloseable {
         closed = true;
         engine.close();
         changes.close();
-        salvage.close();
+        
         pushes.close();
         review.close();
         verifier.close();

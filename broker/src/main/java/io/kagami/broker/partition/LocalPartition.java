@@ -1,5 +1,6 @@
 package io.kagami.broker.partition;
 
+import org.apache.kafka.common.errors.InvalidRequestException;
 import io.kagami.broker.metadata.core.Mirroring;
 import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.PartitionId;
@@ -574,6 +575,28 @@ final class LocalPartition implements Replica {
     public CompletionStage<Position> appendRestored(long expectedEndOffset, ByteBuffer batches, long removedOffset) {
         return change(() -> mirrorWrites.appendRestored(expectedEndOffset, batches, removedOffset))
                 .thenCompose(position -> space.pace(this, position.endOffset(), position));
+    }
+
+    @Override
+    public CompletionStage<Position> appendKept(long expectedEndOffset, ByteBuffer batches, long removedOffset) {
+        return change(() -> {
+                    refuseUnlessLeader();
+                    if (log.view().endOffset() != expectedEndOffset || BatchHeader.maxLeaderEpoch(batches) > leaderEpoch) {
+                        throw new InvalidRequestException(this + " no longer ends at offset " + expectedEndOffset);
+                    }
+                    space.restore(this, log, batches, removedOffset);
+                    announceAppend();
+                })
+                .thenCompose(position -> space.pace(this, position.endOffset(), position));
+    }
+
+    /** On the loop, after a {@link KeptSeeding}. */
+    void endSeeding() {
+        if (!deleted) {
+            role.endSeeding(offline ? null : log.view());
+            upkeep(online -> announceAppend());
+            wakeAll();
+        }
     }
 
     @Override

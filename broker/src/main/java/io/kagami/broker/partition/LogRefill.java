@@ -96,7 +96,7 @@ public final class LogRefill {
     }
 
     public boolean isInternal() {
-        return OwnTopics.contains(partition.topic());
+        return OwnTopics.holdsState(partition.topic());
     }
 
     public BucketHead head() {

@@ -165,6 +165,13 @@ public interface Partition {
     /** See {@link io.kagami.mirror.ports.LocalPartitions#appendRestored}. */
     CompletionStage<Position> appendRestored(long expectedEndOffset, ByteBuffer batches, long removedOffset);
 
+    /**
+     * Appends batches at their own offsets to the log of a kept range. It fails if the log has another end offset, or no space.
+     *
+     * @param removedOffset compaction has removed tombstones and markers below it
+     */
+    CompletionStage<Position> appendKept(long expectedEndOffset, ByteBuffer batches, long removedOffset);
+
     /** See {@link io.kagami.mirror.ports.LocalPartitions#appendOwn}. */
     CompletionStage<Position> appendOwn(long expectedEndOffset, ByteBuffer batch);
 

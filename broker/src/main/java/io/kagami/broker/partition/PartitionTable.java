@@ -1,5 +1,6 @@
 package io.kagami.broker.partition;
 
+import io.kagami.broker.metadata.core.KeptLogs;
 import io.kagami.broker.metadata.core.Brokers;
 import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -174,7 +175,7 @@ public final class PartitionTable implements Partitions {
     /** Names a partition of an internal topic that this broker cannot lead before it has read the bucket, with the reason. */
     public Optional<String> internalAwaitingBucket() {
         return byName.values().stream()
-                .filter(each -> OwnTopics.contains(each.topic())
+                .filter(each -> OwnTopics.holdsState(each.topic())
                         && each.mode() != Partition.Mode.OFFLINE
                         && each.role().isWithheld())
                 .findAny()
@@ -274,7 +275,7 @@ public final class PartitionTable implements Partitions {
                         && !byName.containsKey(name)
                         && directory.get(name).isEmpty()) {
                     wanted.add(new NewLog(
-                            name, Uuids.toJava(topic.id()), settingsOf(topic).log()));
+                            name, Uuids.toJava(topic.id()), settingsOf(topic).log(), originOf(topic).map(LocalPartition::logName)));
                 }
             }
         }
@@ -283,9 +284,26 @@ public final class PartitionTable implements Partitions {
         }
     }
 
+    /** This node's replica of the partition from which a kept range comes. */
+    private Optional<LocalPartition> originOf(TopicImage topic) {
+        return KeptLogs.rangeOf(topic).map(range -> byId.get(new Key(range.origin().topicId(), range.origin().partition())));
+    }
+
+    /** A truncation or an election raises the origin's leader epoch, after which its replicas may have other batches at these offsets. */
+    private void seed(LocalPartition created, TopicImage topic, ClusterImage image) {
+        KeptLogs.Seed seed = KeptLogs.seedOf(topic).orElse(null);
+        originOf(topic)
+                .filter(origin -> seed != null
+                        && origin.readable()
+                        && image.partition(origin.id())
+                                .filter(now -> now.leaderEpoch() == seed.leaderEpoch() && now.settled(node.id()))
+                                .isPresent())
+                .ifPresent(origin -> new KeptSeeding(created, origin, KeptLogs.rangeOf(topic).orElseThrow().logFromOffset(), seed).begin());
+    }
+
     private Settings settingsOf(TopicImage topic) {
         // The internal topics have defaults of their own.
-        return OwnTopics.contains(topic.name())
+        return OwnTopics.holdsState(topic.name())
                 ? parseSettings(topic)
                 : settings.computeIfAbsent(topic.configs(), overrides -> parseSettings(topic));
     }
@@ -345,7 +363,10 @@ public final class PartitionTable implements Partitions {
                 work.add(loop.submit(() -> {
                     LocalPartition created = open(topic, number, loop, parsed, starting);
                     copies.ifPresent(all -> all.follow(created.id(), created.log(), assignment));
-                    created.follow(topic, minIsr, rules);
+                    if (!starting) {
+ seed(created, topic, after);
+ }
+ created.follow(topic, minIsr, rules);
                     place(created);
                     made.put(new LogName(topic.name(), number), created);
                 }));

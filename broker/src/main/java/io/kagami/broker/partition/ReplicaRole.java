@@ -60,6 +60,7 @@ public final class ReplicaRole {
     private volatile BackupSource.Term term = new BackupSource.Term(0, 0);
     private volatile int tenure = Partition.NOT_LEADER;
     private volatile boolean withheld;
+ private volatile boolean seeding;
     /** Null with one replica. */
     private volatile Watermarks watermarks;
 
@@ -175,12 +176,27 @@ public final class ReplicaRole {
 
     /** Whether the log may grow; see {@link PartitionImage#settled}. */
     boolean settled() {
-        return image.settled(node.id()) && !withheld;
+        return image.settled(node.id()) && !isWithheld();
     }
 
-    /** Whether the replica is elected, but acts as no leader until it has its offloaded range. */
+    /** Whether the replica neither leads nor follows, because it awaits its offloaded range or its {@link KeptSeeding}. */
     public boolean isWithheld() {
-        return withheld;
+        return withheld || seeding;
+    }
+
+    /** On the loop. */
+    void beginSeeding() {
+        seeding = true;
+    }
+
+    /** On the loop. The view is null while the log is offline. */
+    void endSeeding(LogView view) {
+        seeding = false;
+        if (view != null) {
+            replaced(view);
+        }
+        follow(image, minIsr, view);
+        announceChange();
     }
 
     /** On the loop. */
@@ -236,7 +252,7 @@ public final class ReplicaRole {
     void follow(PartitionImage next, int nextMinIsr, LogView view) {
         List<Runnable> after = new ArrayList<>();
         synchronized (this) {
-            int nextTenure = next.ledBy(node.id()) && !withheld ? next.electedEpoch() : Partition.NOT_LEADER;
+            int nextTenure = next.ledBy(node.id()) && !isWithheld() ? next.electedEpoch() : Partition.NOT_LEADER;
             if (nextTenure != tenure) {
                 failAll(notLeader(), after);
                 guard = new CompactionGuard();
@@ -352,8 +368,7 @@ public final class ReplicaRole {
     }
 
     public synchronized Optional<IsrChange> isrChange(Brokers brokers, long startOffset, long lagMaxMs) {
-        return state == null || withheld
-                ? Optional.empty()
+        return state == null || isWithheld() ? Optional.empty()
                 : state.isrChange(brokers, startOffset, node.nowMs().getAsLong(), lagMaxMs);
     }
 

@@ -79,7 +79,7 @@ final class SpaceGate {
      * @throws KafkaStorageException if a disk is full; clients retry it
      */
     Appended produce(Replica replica, PartitionLog log, ByteBuffer batches, int leaderEpoch) {
-        if (OwnTopics.contains(replica.topic()) || onlyControl(batches)) {
+        if (OwnTopics.holdsState(replica.topic()) || onlyControl(batches)) {
             return log.append(batches, leaderEpoch);
         }
         return lead(replica, log, batches.remaining(), () -> log.append(batches, leaderEpoch));
@@ -177,7 +177,7 @@ final class SpaceGate {
     void replicate(Replica replica, PartitionLog log, LeaderResponse response) {
         ReplicaRole role = replica.role();
         int bytes = response.records().remaining();
-        if (bytes == 0 || OwnTopics.contains(replica.topic()) || onlyControl(response.records())) {
+        if (bytes == 0 || OwnTopics.holdsState(replica.topic()) || onlyControl(response.records())) {
             response.applyTo(log, replica, false);
             return;
         }

@@ -1,5 +1,6 @@
 package io.kagami.broker.server;
 
+import io.kagami.broker.mirror.kept.NodeKeptRanges;
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.ConfigFault;
 import io.kagami.broker.admin.DeleteRecordsHandler;
@@ -31,10 +32,10 @@ import io.kagami.broker.mirror.ports.ClusterMembership;
 import io.kagami.broker.mirror.ports.ClusterMetadataPort;
 import io.kagami.broker.mirror.ports.MirrorAclsPort;
 import io.kagami.broker.mirror.ports.QuotasPort;
-import io.kagami.broker.mirror.retain.NodeSavedRanges;
-import io.kagami.broker.mirror.retain.OffloadedRanges;
-import io.kagami.broker.mirror.retain.RetainLoop;
-import io.kagami.broker.mirror.retain.SavedRangeCalls;
+
+import io.kagami.broker.mirror.kept.OffloadedRanges;
+
+
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.mirror.undo.BucketPoints;
 import io.kagami.broker.monitoring.metrics.Reachability;
@@ -231,20 +232,16 @@ public final class RequestHandlers {
         Optional<OffloadedRanges> offloaded = storage.reads()
                 .map(reads -> started.add(
                         "offloaded ranges", new OffloadedRanges(reads.store(), cluster::image, storage.logs())));
-        started.add("retained segments", new RetainLoop(shards, storage.logs().newRetainedSegments(), offloaded))
-                .start();
-        NodeSavedRanges saved = started.add(
-                "saved ranges", new NodeSavedRanges(shards, storage.logs().newSalvageInventory(), offloaded));
-        calls.serve(SavedRangeCalls.class, key -> saved);
-        BrokerMirrors mirrors = started.add(
+        NodeKeptRanges kept = started.add("kept ranges", new NodeKeptRanges(shards, storage.logs(), offloaded));
+BrokerMirrors mirrors = started.add(
                 "mirrors",
                 BrokerMirrors.start(
                         shards,
                         metadata,
                         groups.local(),
                         nodes,
-                        offloaded,
-                        started.add(
+ kept,
+ started.add(
                                 "backup points",
                                 new BucketPoints(cluster, storage.reads().map(BucketReads::store))),
                         options.mirrorOptions(credentials),

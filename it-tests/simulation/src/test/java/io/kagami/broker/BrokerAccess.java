@@ -5,7 +5,7 @@ import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.ReplicationChange.IsrChange;
 import io.kagami.broker.mirror.BrokerMirrors;
-import io.kagami.broker.mirror.retain.ClusterSavedRanges;
+import io.kagami.broker.mirror.kept.ClusterSavedRanges;
 import io.kagami.broker.network.check.NodeFinding;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionTable;

@@ -56,6 +56,11 @@ public interface Disk {
         return false;
     }
 
+    /** Whether a file that exists has a further name. */
+    default boolean isShared(Path file) throws IOException {
+        return false;
+    }
+
     /** Removes a file or an empty directory; false when there was none. */
     boolean delete(Path path) throws IOException;
 

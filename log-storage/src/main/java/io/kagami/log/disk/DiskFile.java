@@ -1,5 +1,6 @@
 package io.kagami.log.disk;
 
+import java.io.EOFException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -48,6 +49,19 @@ public interface DiskFile extends Closeable {
     default Optional<WriteBuffer> writeUncached(ByteBuffer source, long position) throws IOException {
         write(source, position);
         return Optional.empty();
+    }
+
+    /** Writes this file's first bytes to the same positions of another one. */
+    default void copyTo(DiskFile target, long bytes) throws IOException {
+        for (long at = 0; at < bytes; ) {
+            ByteBuffer chunk = readUpTo((int) Math.min(1 << 20, bytes - at), at);
+            int size = chunk.remaining();
+            if (size == 0) {
+                throw new EOFException(path() + " ends at position " + at);
+            }
+            target.write(chunk, at);
+            at += size;
+        }
     }
 
     /** Cuts the file to a size; never extends it. */

@@ -184,6 +184,11 @@ public final class FileDisk implements Disk {
     }
 
     @Override
+    public boolean isShared(Path file) throws IOException {
+        return (int) Files.getAttribute(file, "unix:nlink") > 1;
+    }
+
+    @Override
     public boolean link(Path file, Path link) throws IOException {
         try {
             Files.createLink(link, file);

@@ -80,6 +80,11 @@ public final class WatchedDisk implements Disk {
     }
 
     @Override
+    public boolean isShared(Path file) throws IOException {
+        return watch.call("stat", file, () -> disk.isShared(file));
+    }
+
+    @Override
     public boolean link(Path file, Path link) throws IOException {
         return watch.call("link", file, () -> disk.link(file, link));
     }

@@ -1,5 +1,6 @@
 package io.kagami.log.segment;
 
+import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ProducerTable.Aborted;
 import io.kagami.log.disk.Disk;
@@ -464,9 +465,25 @@ public final class Segment {
             SegmentChecksum.delete(disk, directory, baseOffset);
             aborted.supersede();
             size = bytes;
-            log().truncate(bytes);
-            log().force();
+            if (disk.exists(path()) && disk.isShared(path())) {
+                unshare(bytes);
+            } else {
+                log().truncate(bytes);
+                log().force();
+            }
         });
+    }
+
+    /** Another log has the same file, and must keep all of it. So this one's name goes to a copy of the first bytes. */
+    private void unshare(int bytes) throws IOException {
+        Path copy = FileNames.of(directory, baseOffset, FileNames.LOG + Checkpoint.TEMPORARY);
+        disk.delete(copy);
+        try (DiskFile out = disk.open(copy)) {
+            log().copyTo(out, bytes);
+            out.force();
+        }
+        disk.rename(copy, path());
+        disk.forceDirectory(directory);
     }
 
     /**

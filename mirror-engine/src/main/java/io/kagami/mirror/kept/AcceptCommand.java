@@ -1,5 +1,7 @@
 package io.kagami.mirror.kept;
 
+import java.util.stream.Stream;
+import java.util.Comparator;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -128,8 +130,10 @@ final class AcceptCommand {
     private CompletableFuture<TopicResult> accept(
             String topic, List<Item> present, Survey.Result found, Predicate<Item> due) {
         Set<String> ids = new TreeSet<>(idsByTopic.get(topic));
-        List<Item> items =
-                present.stream().filter(item -> ids.contains(item.id())).toList();
+        List<Item> items = Stream.concat(grown(ids, present, found), present.stream().filter(item -> ids.contains(item.id())))
+                // Passing a retention gap can extend a range.
+                .sorted(Comparator.comparing(item -> !Item.isSaved(item.id())))
+                .toList();
         check(ids, items, present, found);
         if (expired && !items.stream().allMatch(due)) {
             throw new Halt(StatusCode.ACCEPT_BLOCKED.of("the expiry has been postponed"));
@@ -158,6 +162,16 @@ final class AcceptCommand {
         return steps.thenApply(removed -> AcceptanceEntries.result(topic, items));
     }
 
+    /** The confirmed parts of the ranges that have grown since. Their expiry has begun again, so only an operator accepts them. */
+    private Stream<Item> grown(Set<String> ids, List<Item> present, Survey.Result found) {
+        Set<String> unchanged = present.stream().map(Item::id).collect(Collectors.toSet());
+        return ids.stream()
+                .filter(id -> !expired && !unchanged.contains(id))
+                .flatMap(id -> found.saved().find(id).stream())
+                .filter(saved -> saved instanceof SavedItems.Range kept && !kept.range().purpose().isOwned())
+                .map(SavedItems.Saved::item);
+    }
+
     private void requireRunning() {
         if (operation.hasEnded()) {
             throw new Halt(StatusCode.OPERATION_EXPIRED.of());
@@ -178,8 +192,8 @@ final class AcceptCommand {
                             .orElse(StatusCode.KEPT_INCOMPLETE.of("the source does not respond")));
         }
         // The items in a topic's log overlap, so the removal of one could take the records of another.
-        if (!ids.stream().allMatch(Item::isFile)
-                && present.stream().anyMatch(item -> !Item.isFile(item.id()) && !ids.contains(item.id()))) {
+        if (!ids.stream().allMatch(Item::isSaved)
+                && present.stream().anyMatch(item -> !Item.isSaved(item.id()) && !ids.contains(item.id()))) {
             throw new Halt(StatusCode.KEPT_CHANGED.of());
         }
     }

@@ -1,5 +1,6 @@
 package io.kagami.mirror.kept;
 
+import io.kagami.mirror.ports.KeptRange;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -57,12 +58,18 @@ final class ExpiryTimer {
     }
 
     private Countdown countdown(Item item) {
-        return countdowns == null ? Countdown.START : countdowns.getOrDefault(item.id(), Countdown.START);
+        return countdowns == null ? Countdown.START : countdowns.getOrDefault(item.key(), Countdown.START);
     }
 
     Predicate<Item> due(Inventory inventory) {
         ExpiryRules rules = rules(inventory);
         return item -> rules.isDue(item, countdown(item));
+    }
+
+    /** The items whose time runs, however much of it is left. */
+    Predicate<Item> scheduled(Inventory inventory) {
+        Set<String> keys = rules(inventory).counting();
+        return item -> keys.contains(item.key());
     }
 
     /** @param items of the inventory */
@@ -71,7 +78,7 @@ final class ExpiryTimer {
         return Rows.merge(items.stream()
                 .map(item -> {
                     long remainingMs = rules.remainingMs(item, countdown(item));
-                    long pendingMs = counting.contains(item.id()) ? uncountedMs() : 0;
+                    long pendingMs = counting.contains(item.key()) ? uncountedMs() : 0;
                     return Rows.of(
                             item.restrict(mirror.config().prefix().isEmpty(), true, null),
                             rules.standing(item, countdown(item)),
@@ -113,7 +120,8 @@ final class ExpiryTimer {
         countdowns = rules.advance(countdowns, counting, uncountedMs());
         counting = rules.counting();
         countedAtMs = nowMs;
-        boolean periodic = nowMs - storedAtMs >= mirror.config().kept().retentionMs() / WRITES_PER_RETENTION;
+        long retentionMs = mirror.config().kept().retentionMs();
+        boolean periodic = nowMs - storedAtMs >= (retentionMs < 0 ? KeptRange.Purpose.PURGE_LIFETIME_MS_MAX : retentionMs) / WRITES_PER_RETENTION;
         Map<String, Countdown> changes = new TreeMap<>();
         stored.keySet().stream().filter(id -> !countdowns.containsKey(id)).forEach(id -> changes.put(id, null));
         countdowns.forEach((id, countdown) -> {

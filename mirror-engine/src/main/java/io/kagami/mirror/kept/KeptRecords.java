@@ -1,5 +1,6 @@
 package io.kagami.mirror.kept;
 
+import java.util.function.Predicate;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
@@ -94,7 +95,7 @@ public final class KeptRecords {
                 source,
                 leaders,
                 logs,
-                new SavedFiles(mirror.cluster(), mirror.saved(), mirror.ledger()),
+                new SavedItems(mirror.cluster(), mirror.saved(), mirror.ledger()),
                 commands::isInUndo);
         this.counts = new RecordCounts(mirror, source, leaders, logs);
         this.removals = new Removals(mirror, term, survey, commands);
@@ -122,11 +123,12 @@ public final class KeptRecords {
         timer = null;
         mirror.whenDone(
                 expiry.load()
-                        .thenCompose(loaded -> survey.run(latest == null ? SavedFiles.Entries.NONE : latest.entries()))
+                        .thenCompose(loaded -> survey.run(latest == null ? SavedItems.Entries.NONE : latest.saved().entries()))
                         .thenCompose(found -> expiry.advance(found.inventory()).thenApply(stored -> found)),
                 found -> {
                     publish(found);
-                    expire(found.inventory());
+                    expirePurges(found);
+ expire(found.inventory());
                     begin();
                 },
                 failure -> {
@@ -147,9 +149,25 @@ public final class KeptRecords {
                 .publish(expiry.rows(found.inventory(), found.inventory().items()));
     }
 
+    /** Ordinary purges are many, so they end without an operation or a ledger entry. On a full disk they make room for what is not mirrored yet. */
+    private void expirePurges(Survey.Result found) {
+        Predicate<Item> due = mirror.saved().lacksSpace() ? expiry.scheduled(found.inventory()) : expiry.due(found.inventory());
+        List<Item> items = found.inventory().items().stream()
+                .filter(item -> item.cause() == KeptItem.Cause.PURGED && due.test(item))
+                .toList();
+        mirror.whenDone(
+                mirror.flow().each(items, ITEMS_PER_EXPIRY, item -> removals.remove(item, null, found)),
+                removed -> {},
+                failure -> LOG.atWarn()
+                        .addKeyValue("mirror", mirror.name())
+                        .addKeyValue("reason", Texts.reason(failure))
+                        .log("Not all expired purges were removed; retrying later"));
+    }
+
     private void expire(Inventory inventory) {
         List<String> ids = inventory.items().stream()
-                .filter(expiry.due(inventory))
+                .filter(item -> item.cause() != KeptItem.Cause.PURGED)
+ .filter(expiry.due(inventory))
                 .map(Item::id)
                 .limit(ITEMS_PER_EXPIRY)
                 .toList();
@@ -223,7 +241,7 @@ public final class KeptRecords {
         }
         recount(latest);
         List<Item> items = latest.inventory().items().stream()
-                .map(item -> item.with(counted.getOrDefault(item.id(), RecordCounts.bound(item, latest))))
+                .map(item -> Item.keptIdOf(item.id()).isPresent() ? item : item.with(counted.getOrDefault(item.id(), RecordCounts.bound(item, latest))))
                 .toList();
         return new MirrorHealth.Kept(
                 expiry.rows(latest.inventory(), items).stream()

@@ -1,5 +1,7 @@
 package io.kagami.mirror.kept;
 
+import io.kagami.mirror.ports.MirrorPartition;
+import java.util.LinkedHashMap;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.SourceLoss;
@@ -151,6 +153,15 @@ record LogItems(MirrorContext mirror, ConfigSync configs) {
         return configs.heldChanges(topic.name()).isEmpty() ? Cause.RECORDS_HELD : Cause.CONFIG_HELD;
     }
 
+    /** By partition, the end of the records that the source has deleted. */
+    static Map<MirrorPartition, Long> sourceStarts(List<PartitionStatus> parts) {
+        Map<MirrorPartition, Long> starts = new LinkedHashMap<>();
+        parts.forEach(part -> starts.put(
+                part.id(),
+                part.log().map(log -> Math.min(log.endOffset(), Math.max(0, part.fetch().sourceStart()))).orElse(0L)));
+        return starts;
+    }
+
     private Item hold(LocalTopic topic, List<PartitionStatus> parts) {
         // Only a read of the log can tell what compaction would remove.
         Amount amount = HeldRecords.marked(destination(topic.name())).compacted()
@@ -158,7 +169,7 @@ record LogItems(MirrorContext mirror, ConfigSync configs) {
                 : sum(parts, part -> part.fetch().sourceStart());
         List<String> changes = configs.heldChanges(topic.name());
         return new Item(
-                holdId(topic),
+ holdCause(topic) == Cause.RECORDS_HELD ? Item.revised(holdId(topic), sourceStarts(parts).values()) : holdId(topic),
                 topic.name(),
                 topic.topicId(),
                 holdCause(topic),

@@ -69,10 +69,10 @@ record RecordCounts(MirrorContext mirror, SourceCluster source, PartitionLeaders
     }
 
     private CompletableFuture<Amount> count(Item item, Survey.Result survey) {
-        if (item.cause() == KeptItem.Cause.FILE_LOST) {
-            return completedFuture(Amount.NONE);
-        } else if (Item.isFile(item.id())) {
-            return count(survey.files().get(item.id()).range(), item.amount());
+        if (Item.isSaved(item.id())) {
+            return survey.saved().byId().get(item.id()) instanceof SavedItems.File file
+                    ? count(file.file(), item.amount())
+                    : completedFuture(item.amount());
         }
         LocalTopic topic = mirror.cluster().topic(item.topic()).orElse(null);
         List<PartitionStatus> parts = survey.statuses().of(item.topic());

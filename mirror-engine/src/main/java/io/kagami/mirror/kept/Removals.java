@@ -1,5 +1,7 @@
 package io.kagami.mirror.kept;
 
+import io.kagami.mirror.ports.KeptRange;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.kept.core.Item;
@@ -26,14 +28,15 @@ record Removals(MirrorContext mirror, int term, Survey survey, KeptRecords.Comma
     /** @param topic as it was before the survey; null if it did not exist */
     CompletableFuture<?> remove(Item item, LocalTopic topic, Survey.Result found) {
         requireFree(item.topic());
-        if (Item.isFile(item.id())) {
-            return mirror.flow().on(survey.files().remove(found.files().get(item.id())));
+        if (Item.isSaved(item.id())) {
+            return mirror.flow().on(survey.files().remove(found.saved().find(item.id()).orElseThrow()));
         }
         requireUnchanged(mirror.cluster().topic(item.topic()).equals(Optional.ofNullable(topic)));
         return switch (item.cause()) {
             case DELETED -> deleteCopy(topic);
             case RECREATED -> deleteCopy(topic).thenCompose(deleted -> startAnew(topic.name()));
-            case CONFIG_HELD, RECORDS_HELD -> applyConfigs(item, topic);
+            case CONFIG_HELD -> applyConfigs(item, topic);
+ case RECORDS_HELD -> deleteHeld(item, topic, found).thenCompose(deleted -> applyConfigs(item, topic));
             case HELD_AFTER_FAILOVER -> endHold(item, topic);
             case RETENTION_GAP -> passGap(topic, found);
             default -> throw new AssertionError(item);
@@ -72,12 +75,20 @@ record Removals(MirrorContext mirror, int term, Survey survey, KeptRecords.Comma
         });
     }
 
+    /** The end of the hold would only move these records into a kept range, as it does with those that the source has deleted since. */
+    private CompletableFuture<?> deleteHeld(Item item, LocalTopic topic, Survey.Result found) {
+        requireUnchanged(survey.logs().holdId(topic).equals(item.key()));
+        return mirror.cluster().supports(Feature.FORMAT_11)
+                ? survey.leaders().deleteAccepted(LogItems.sourceStarts(found.statuses().of(topic.name())))
+                : CompletableFuture.completedFuture(null);
+    }
+
     /** The sync applies nothing if it reads other configs than those in the item's ID. */
     private CompletableFuture<?> applyConfigs(Item item, LocalTopic topic) {
-        requireUnchanged(survey.logs().holdId(topic).equals(item.id()));
+        requireUnchanged(survey.logs().holdId(topic).equals(item.key()));
         return survey.logs().configs().acceptNow(topic.name()).thenCompose(synced -> {
             if (survey.logs().isHeld(topic.name())) {
-                requireUnchanged(survey.logs().holdId(topic).equals(item.id()));
+                requireUnchanged(survey.logs().holdId(topic).equals(item.key()));
                 throw new Halt(StatusCode.ACCEPT_BLOCKED.of(
                         "the config sync has failed; the mirrors describe command shows why"));
             }
@@ -116,22 +127,22 @@ record Removals(MirrorContext mirror, int term, Survey survey, KeptRecords.Comma
                 .thenCompose(acknowledged -> mirror.flow().on(survey.files().list(mirror.name())))
                 .thenCompose(listing -> mirror.flow()
                         .each(
-                                listing.byId().values().stream()
-                                        .filter(file -> isSalvageOfHaltedLog(file, topic, found))
+                                listing.ranges().filter(kept -> isOfHaltedLog(kept, topic, found))
                                         .toList(),
                                 1,
                                 survey.files()::remove));
     }
 
-    /** A leader saves its log before it continues above a gap. Such a file has only records that have just been accepted. */
-    private static boolean isSalvageOfHaltedLog(SavedFiles.File file, LocalTopic topic, Survey.Result before) {
-        SavedRanges.Located range = file.range();
-        return !before.files().containsKey(file.item().id())
-                && range.topicId().equals(topic.topicId())
+    /** A leader keeps its log before it continues above a gap. Such a range has only records that have just been accepted. */
+    private static boolean isOfHaltedLog(SavedItems.Range kept, LocalTopic topic, Survey.Result before) {
+        KeptRange range = kept.range();
+        return !before.saved().byId().containsKey(kept.item().id())
+                && !range.purpose().isOwned()
+                && range.origin().topicId().equals(topic.topicId())
                 && before.statuses().of(topic.name()).stream()
-                        .filter(part -> LogItems.isHalted(part) && part.id().partition() == range.partition())
+                        .filter(part -> LogItems.isHalted(part) && part.id().partition() == range.origin().partition())
                         .flatMap(part -> part.log().stream())
-                        .anyMatch(log -> range.toOffset() > log.startOffset() && range.toOffset() <= log.endOffset());
+                        .anyMatch(log -> range.fromOffset() >= log.startOffset() && range.toOffset() <= log.endOffset());
     }
 
     private CompletableFuture<Void> acknowledge(LocalTopic topic, Predicate<LedgerEntry> which) {

@@ -1,5 +1,6 @@
 package io.kagami.mirror.kept;
 
+import io.kagami.mirror.core.Phase;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -37,25 +38,23 @@ record Survey(
         SourceCluster source,
         PartitionLeaders leaders,
         LogItems logs,
-        SavedFiles files,
+        SavedItems files,
         Predicate<String> inUndo) {
     private static final long SOURCE_TIMEOUT_MS = 5_000;
     private static final long FILES_TIMEOUT_MS = 15_000;
 
     /**
-     * @param fileGaps why salvage files may be missing
+     
      * @param unreported the topics whose leaders have not reported all partitions
      */
     record Result(
             Inventory inventory,
-            Map<String, SavedFiles.File> files,
-            StatusSnapshot statuses,
-            List<Notice> fileGaps,
-            List<String> unreported,
-            SavedFiles.Entries entries) {
+            SavedItems.Listing saved,
+ StatusSnapshot statuses,
+ List<String> unreported) {
         /** Why the items of the selected topics may be incomplete. */
         List<Notice> gaps(Predicate<String> selected) {
-            List<Notice> gaps = new ArrayList<>(fileGaps);
+            List<Notice> gaps = new ArrayList<>(saved.gaps());
             List<String> topics = unreported.stream().filter(selected).toList();
             if (!topics.isEmpty()) {
                 gaps.add(StatusCode.KEPT_INCOMPLETE.of(
@@ -76,13 +75,13 @@ record Survey(
 
     /** It never fails. */
     CompletableFuture<Result> run() {
-        return run(SavedFiles.Entries.NONE);
+        return run(SavedItems.Entries.NONE);
     }
 
     /** Reuses the ledger entries of an earlier survey, if it can. Nothing may be removed by such a result. */
-    CompletableFuture<Result> run(SavedFiles.Entries previous) {
+    CompletableFuture<Result> run(SavedItems.Entries previous) {
         Flow flow = mirror.flow();
-        SavedFiles.Listing late = SavedFiles.Listing.failed("the ledger does not respond");
+        SavedItems.Listing late = files.withoutFiles(mirror.name(), "the ledger does not respond");
         return flow.within(FILES_TIMEOUT_MS, flow.on(files.list(mirror.name(), previous)), late)
                 .thenCompose(listing -> {
                     List<LocalTopic> topics = List.copyOf(mirror.cluster().topicsOf(mirror.name()));
@@ -132,7 +131,7 @@ record Survey(
     }
 
     private Result result(
-            List<LocalTopic> topics, StatusSnapshot statuses, SourceView view, SavedFiles.Listing listing) {
+            List<LocalTopic> topics, StatusSnapshot statuses, SourceView view, SavedItems.Listing listing) {
         List<Item> items = new ArrayList<>();
         Set<String> unknown = new TreeSet<>();
         List<String> unreported = new ArrayList<>();
@@ -158,7 +157,9 @@ record Survey(
             found.forEach(item -> items.add(item.restrict(
                     true, true, reported ? null : "a partition's leader has not responded; check the nodes")));
         }
-        listing.byId().values().forEach(file -> items.add(file.item()));
+        listing.byId().values().stream()
+                .filter(saved -> !isReturning(saved, statuses))
+                .forEach(saved -> items.add(saved.item()));
 
         long logBytes = mirrored.stream()
                 .flatMap(topic -> statuses.of(topic.name()).stream())
@@ -172,7 +173,15 @@ record Survey(
                 view.responds(),
                 mirrored.size(),
                 logBytes);
-        return new Result(inventory, listing.byId(), statuses, listing.gaps(), unreported, listing.entries());
+        return new Result(inventory, listing, statuses, unreported);
+    }
+
+    /** The source has the records of a handover while they are being mirrored back. */
+    private static boolean isReturning(SavedItems.Saved saved, StatusSnapshot statuses) {
+        return saved instanceof SavedItems.Range kept
+                && kept.range().purpose().isOwned()
+                && statuses.of(kept.range().origin().topic()).stream()
+                        .noneMatch(part -> part.phase() == Phase.FAILED && part.state().retryAttempt() < 0);
     }
 
     /** An item expires only while its topic is plainly mirrored, or gone. */

@@ -108,6 +108,9 @@ public interface LeaderCalls {
      */
     CompletionStage<RemovalCount> countRemovals(Map<MirrorPartition, Long> sourceStarts, Map<String, String> configs);
 
+    /** Deletes the records below these offsets, which an operator has accepted. */
+    CompletionStage<Void> deleteAccepted(Map<MirrorPartition, Long> endOffsets);
+
     /** See {@link io.kagami.mirror.ports.LocalPartitions#transactionalProducers}; by topic. Requires format version 10. */
     CompletionStage<Map<String, Set<Long>>> transactionalProducers(List<MirrorPartition> partitions);
 

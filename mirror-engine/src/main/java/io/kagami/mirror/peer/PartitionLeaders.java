@@ -441,6 +441,15 @@ public final class PartitionLeaders {
                 .thenApply(counts -> counts.stream().reduce(RemovalCount.NONE, RemovalCount::plus));
     }
 
+    /** See {@link LeaderCalls#deleteAccepted}. Fails if a leader does. */
+    public CompletableFuture<?> deleteAccepted(Map<MirrorPartition, Long> endOffsets) {
+        return call(
+                        List.copyOf(endOffsets.keySet()),
+                        WORK_TIMEOUT_MS,
+                        (peer, led) -> peer.deleteAccepted(led.stream().collect(Collectors.toMap(id -> id, endOffsets::get))).thenApply(done -> true))
+                .thenCompose(PartitionLeaders::values);
+    }
+
     /** See {@link LeaderCalls#transactionalProducers}. Fails if a leader does. */
     public CompletableFuture<Map<String, Set<Long>>> transactionalProducers(List<String> topics) {
         return call(partitionsOf(topics), WORK_TIMEOUT_MS, LeaderCalls::transactionalProducers)

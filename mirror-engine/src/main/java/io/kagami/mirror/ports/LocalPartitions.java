@@ -63,7 +63,10 @@ public interface LocalPartitions {
     /** Empty while the partition does not exist here, or its log takes no writes: wait and ask again. */
     Optional<Position> position(MirrorPartition partition);
 
-    /** How long the thread that writes this log has been blocked in one task, normally by its disk; 0 if it is idle. */
+    /** Whether a disk of the cluster is full. */
+
+
+ /** How long the thread that writes this log has been blocked in one task, normally by its disk; 0 if it is idle. */
     long blockedMs(MirrorPartition partition);
 
     /** Completes after the writes that are queued for the log now; empty if there are none. */
@@ -163,18 +166,24 @@ public interface LocalPartitions {
     /** @param mirroredEnd end of the mirrored records, exclusive */
     CompletionStage<StopMarks> stopMarks(MirrorPartition partition, long mirroredEnd);
 
-    /** Copies the batches of [from, to) raw into a file of their own beside the logs, forced; empty when there are none. Any format. */
-    CompletionStage<Optional<Salvaged>> salvage(MirrorPartition partition, long from, long to);
+    /** Puts the batches of [from, to) into a {@link KeptRange}; empty when there are none. It can be repeated, and completes on any thread. */
+    CompletionStage<Optional<Salvaged>> salvage(MirrorPartition partition, KeptRange.Purpose purpose, long from, long to);
 
     /**
-     * Keeps a batch that was received and is not fit to be appended in a file of its own, as {@link #salvage} does; the log stays as it is. Asked
-     * again with the same bytes there is one file.
+     * As {@link #salvage}, for batches that only the other cluster has.
+     *
+     * @param duplicate whether they were kept before
+     */
+    CompletionStage<Salvaged> keepTail(MirrorPartition partition, boolean duplicate, long from, long to, ByteBuffer batches);
+
+    /**
+     * Keeps a batch that was received and is not fit to be appended in a file on this node; the log stays as it is. Asked again with the same bytes
+     * there is one file.
      *
      * @param from first offset that the batch stands for
      * @param to where the log goes on
-     * @param suffix follows the offsets in the file's name; usually empty
      */
-    CompletionStage<Salvaged> keep(MirrorPartition partition, long from, long to, String suffix, ByteBuffer batch);
+    CompletionStage<Salvaged> quarantine(MirrorPartition partition, long from, long to, ByteBuffer batch);
 
     /** Times of the records from the offset on, for a person to judge by; empty when they are not known. */
     CompletionStage<Optional<Times>> times(MirrorPartition partition, long from);

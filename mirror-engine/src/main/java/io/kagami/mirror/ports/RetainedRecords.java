@@ -23,10 +23,14 @@ public interface RetainedRecords {
         return copyBack(partition).filter(CopyBack::isPending);
     }
 
-    /** Completes with the in-sync replicas, when each has retained the range. It can be repeated. */
+    /** Completes with the {@link CopyBack#holders} when a {@link KeptRange} has the records. It can be repeated. */
     CompletionStage<List<Integer>> retain(MirrorPartition partition, Range range);
 
-    /** The next batches that a node retains, from the one that contains the offset. The buffer is empty if it has none. */
+    /**
+     * The next retained batches, from the one that contains the offset. The buffer is empty if there are none.
+     *
+     * @param node matters only for the files of an earlier release, until they are imported
+     */
     CompletionStage<ByteBuffer> read(int node, MirrorPartition partition, long pushId, long offset);
 
     /** As {@link #read}, from the first of these nodes that has batches. It fails if there is none, and a node has failed. */

@@ -1,12 +1,38 @@
 package io.kagami.mirror.ports;
 
+import io.kagami.protocol.status.KeptItem.Cause;
+import io.kagami.protocol.ledger.Salvaged;
+import io.kagami.protocol.records.KeptId;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
 
-/** The salvage files of all nodes, with the pins that they name. Any thread, nothing blocks. */
+/**
+ * The kept ranges, and the salvage files of all nodes. A file has damaged bytes, or is about to become a range. Any thread, nothing blocks.
+ */
 public interface SavedRanges {
+    /** As the metadata has them, without the empty ones. */
+    List<KeptRange> kept();
+
+    /** Those of one partition, whatever their mirror. The newest comes first. */
+    List<KeptRange> keptOf(MirrorPartition origin);
+
+    /**
+     * The next verified batches, from the one that contains the offset or the first after it. They can exceed the ID's offsets. The buffer is empty at
+     * the end. It fails with RESOURCE_NOT_FOUND if the range has ended.
+     */
+    CompletionStage<ByteBuffer> read(KeptId id, long offset);
+
+    /** Deletes the range's records below the ID's end offset. It can be repeated. */
+    CompletionStage<Void> end(KeptId id);
+
+    /** Whether a disk of the cluster is full. */
+ boolean lacksSpace();
+
+ /** Keeps the whole range for another cause. */
+    CompletionStage<Void> relabel(KeptId id, Cause cause);
+
     /**
      * One file. It may have no ledger entry, and its topic may no longer exist.
      *
@@ -30,7 +56,7 @@ public interface SavedRanges {
 
     /**
      * The next verified batches, from the one that contains the offset or the first after it. The buffer is empty at the file's end. It fails with
-     * RESOURCE_NOT_FOUND if the node does not have the file.
+     * RESOURCE_NOT_FOUND if the node does not have the file. The arguments can also be those of a range's {@link Salvaged}.
      */
     CompletionStage<ByteBuffer> read(int node, String path, long offset);
 

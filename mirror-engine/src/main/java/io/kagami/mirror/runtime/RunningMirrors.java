@@ -17,7 +17,7 @@ import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.failover.core.Drain;
 import io.kagami.mirror.forward.leader.ForwardLeader;
-import io.kagami.mirror.kept.UnownedFiles;
+import io.kagami.mirror.kept.UnownedItems;
 import io.kagami.mirror.loop.MirrorLoop;
 import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.peer.CoordinatorCalls;
@@ -119,12 +119,12 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
 
     @Override
     public CompletionStage<ListKeptRecordsResponse> unownedFiles(TopicRequest topics) {
-        return new UnownedFiles(ports, clock).list(topics);
+        return new UnownedItems(ports, clock).list(topics);
     }
 
     @Override
     public CompletionStage<List<TopicResult>> removeUnownedFiles(List<String> keptIds) {
-        return new UnownedFiles(ports, clock).remove(keptIds);
+        return new UnownedItems(ports, clock).remove(keptIds);
     }
 
     @Override

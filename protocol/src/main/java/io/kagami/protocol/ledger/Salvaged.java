@@ -1,10 +1,23 @@
 package io.kagami.protocol.ledger;
 
+import io.kagami.protocol.records.KeptId;
+import java.util.Optional;
+
 /**
- * A file with raw batches that were cut or refused.
+ * Where the records of a ledger entry were put: in a kept range, or in a file on one node.
  *
- * @param broker id of the node that has it
- * @param path of the file on that node
- * @param sha256 of its bytes, in hex
+ * @param broker the node that has the file; {@link #ALL_REPLICAS} for a range
+ * @param path of the file, or the range's {@link KeptId}
+ * @param sha256 of the file's bytes, in hex; empty for a range
  */
-public record Salvaged(int broker, String path, String sha256, long bytes) {}
+public record Salvaged(int broker, String path, String sha256, long bytes) {
+    public static final int ALL_REPLICAS = -1;
+
+    public static Salvaged of(KeptId id, long bytes) {
+        return new Salvaged(ALL_REPLICAS, id.toString(), "", bytes);
+    }
+
+    public Optional<KeptId> keptId() {
+        return broker == ALL_REPLICAS ? KeptId.parse(path) : Optional.empty();
+    }
+}

@@ -9,7 +9,7 @@ import java.util.Locale;
 /**
  * What a cluster keeps of one topic for one cause, although the source no longer has it.
  *
- * @param ids identify its parts, such as files. An accept removes only the parts that it names, and a further mistake has a new ID.
+ * @param ids identify its parts, such as ranges. An accept removes only the parts that it names, and a further mistake has a new ID.
  * @param records what an accept removes; -1 if that is unknown
  * @param exact false if {@code records} is only an upper bound
  * @param bytes of one replica, or -1; an estimate for a part of a log
@@ -43,6 +43,8 @@ public record KeptItem(
         /** The log that a retention gap has emptied, if no group needed it. */
         BEFORE_GAP("removed at a retention gap"),
         UNREAD_DELETED("deleted before they were read"),
+ /** By a DeleteRecords that has passed no group. */
+ PURGED("purged on the source"),
         SOURCE_TRUNCATED("lost in an election on the source"),
         /** By a restore, a recopy or a consistent failover. */
         DISCARDED("truncated by a command"),
@@ -50,14 +52,15 @@ public record KeptItem(
         TAIL("saved from the source"),
         DAMAGE("damaged or invalid"),
         UNRECORDED("saved without a ledger entry"),
-        FILE_LOST("lost with its salvage file", "acknowledges the loss"),
+        /** They were not copied back, and the source may have lost them. */
+ HANDOVER("handed over, and not mirrored back"),
         UNKNOWN("kept by a later release", "removes the records");
 
         private final String text;
         private final String effect;
 
         Cause(String text) {
-            this(text, "deletes the salvage files");
+            this(text, "deletes the kept records");
         }
 
         Cause(String text, String effect) {
@@ -67,6 +70,11 @@ public record KeptItem(
 
         public String text() {
             return text;
+        }
+
+        /** Whether an undo can put such records back below the log's start. */
+        public boolean isPurge() {
+            return this == UNREAD_DELETED || this == PURGED;
         }
 
         /** What an accept does. */

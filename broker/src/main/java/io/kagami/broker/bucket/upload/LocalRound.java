@@ -145,7 +145,7 @@ final class LocalRound {
 
     void markEnds(boolean internal) {
         for (LedLog log : open.keySet()) {
-            if (log.markedEnd < 0 && OwnTopics.contains(log.source.topic()) == internal) {
+            if (log.markedEnd < 0 && OwnTopics.holdsState(log.source.topic()) == internal) {
                 log.markedEnd = log.source.committedEnd();
             }
         }

@@ -39,7 +39,19 @@ public final class OwnTopics {
     private static final String METADATA = "__cluster_metadata";
     private static final String MIRROR_PREFIX = "__mirror_";
 
+    static final String KEPT_PREFIX = MIRROR_PREFIX + "kept_";
+
     private OwnTopics() {}
+
+    /** The hidden topic of a {@linkplain KeptLogs kept range}. */
+    public static boolean isKept(String name) {
+        return name.startsWith(KEPT_PREFIX);
+    }
+
+    /** The own topics on which the broker depends. That of a kept range has an application's records instead, and can be as large. */
+    public static boolean holdsState(String name) {
+        return contains(name) && !isKept(name);
+    }
 
     /** Names that nobody but the broker may use. */
     public static boolean reserved(String name) {

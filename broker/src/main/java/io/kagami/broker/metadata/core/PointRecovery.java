@@ -1,5 +1,6 @@
 package io.kagami.broker.metadata.core;
 
+import java.util.stream.IntStream;
 import io.kagami.broker.metadata.core.Incident.Affected;
 import io.kagami.broker.metadata.core.Incident.Kind;
 import io.kagami.log.core.ProducerIdRange;
@@ -50,7 +51,7 @@ public record PointRecovery(
         Map<Uuid, TopicImage> moved = new LinkedHashMap<>();
         topics.forEach(topic -> moved.put(
                 topic.id(),
-                Freeze.withoutWritesToSource(topic).mapPartitions(partition -> movedTo(node.id(), partition))));
+                Freeze.withoutWritesToSource(topic).withPartitions(IntStream.range(0, topic.partitions()).mapToObj(number -> movedTo(node.id(), topic, number)).toList())));
         Incidents incidents = point.incidents()
                 .recovered(
                         index,
@@ -63,7 +64,7 @@ public record PointRecovery(
             lost.fromOffsets.forEach((id, offset) -> {
                 TopicImage topic = point.topic(id.topicId()).orElseThrow();
                 affected.add(Affected.of(
-                        topic, id.partition(), movedTo(node.id(), topic.partition(id.partition())), offset));
+                        topic, id.partition(), movedTo(node.id(), topic, id.partition()), offset));
             });
             incidents = incidents.with(Kind.LOG_LOST, nowMs, lost.cause, affected);
         }
@@ -104,7 +105,8 @@ public record PointRecovery(
     }
 
     /** The bucket's copy reflects the pending truncations already, and no stop must wait for the old holders of retained records. */
-    private static PartitionImage movedTo(int node, PartitionImage before) {
+    private PartitionImage movedTo(int node, TopicImage topic, int number) {
+ PartitionImage before = topic.partition(number);
         Mirroring mirroring = before.mirroring();
         CopyBack copy = mirroring.copyBack();
         return PartitionImage.created(List.of(node), leaderEpoch(before))
@@ -119,7 +121,7 @@ public record PointRecovery(
                                         copy.pushId(),
                                         copy.original(),
                                         copy.pushed(),
-                                        List.of(),
+ point.topicIndex().keptRangesOf(new PartitionId(topic.id(), number)).stream().anyMatch(range -> range.purpose().owner() == copy.pushId()) ? List.of(node) : List.of(),
                                         copy.stopId(),
                                         copy.restoredOffset())));
     }

@@ -116,7 +116,8 @@ enum RecordType {
     BUCKET_OBJECT_LOST(85, BucketRecord.ObjectLost::read),
     BUCKET_POINTS_EXPIRED(86, BucketRecord.PointsExpired::read),
     BUCKET_ONLY_COPY_ENDED(87, BucketRecord.OnlyCopyEnded::read),
-    BUCKET_OFFLOAD_ENDED(88, BucketRecord.OffloadEnded::read);
+    BUCKET_OFFLOAD_ENDED(88, BucketRecord.OffloadEnded::read),
+    KEPT_RANGES_CHANGED(95, KeptRangesChanged::read);
 
     private static final Map<Integer, RecordType> BY_ID =
             Stream.of(values()).collect(Collectors.toUnmodifiableMap(RecordType::id, type -> type));

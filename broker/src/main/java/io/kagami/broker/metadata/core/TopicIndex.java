@@ -1,5 +1,7 @@
 package io.kagami.broker.metadata.core;
 
+import java.util.Collection;
+import io.kagami.mirror.ports.KeptRange;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,6 +22,7 @@ public final class TopicIndex {
     private ChunkedMap<String, Boolean> unreplicated = ChunkedMap.empty();
     private ChunkedMap<Integer, Integer> replicas = ChunkedMap.empty();
     private ChunkedMap<Integer, Integer> preferred = ChunkedMap.empty();
+    private ChunkedMap<PartitionId, ChunkedMap<String, KeptRange>> kept = ChunkedMap.empty();
     private int partitions;
 
     private TopicIndex() {}
@@ -57,6 +60,31 @@ public final class TopicIndex {
         return unreplicated.keySet();
     }
 
+    public boolean hasKeptRanges() {
+ return !kept.isEmpty();
+ }
+
+ /** All kept ranges, including the empty ones. */
+    public List<KeptRange> keptRanges() {
+        return kept.values().stream().flatMap(ranges -> ranges.values().stream()).toList();
+    }
+
+    public Collection<KeptRange> keptRangesOf(PartitionId origin) {
+        return kept.getOrDefault(origin, ChunkedMap.empty()).values();
+    }
+
+    private ChunkedMap<PartitionId, ChunkedMap<String, KeptRange>> keptAfter(TopicImage before, TopicImage after) {
+        KeptRange range = KeptLogs.rangeOf(after == null ? before : after).orElse(null);
+        if (range == null) {
+            return kept;
+        }
+        PartitionId origin = new PartitionId(range.origin().topicId(), range.origin().partition());
+        ChunkedMap<String, KeptRange> earlier = kept.getOrDefault(origin, ChunkedMap.empty());
+        ChunkedMap<String, KeptRange> ranges =
+                after == null ? earlier.without(range.name()) : earlier.with(range.name(), range);
+        return ranges.isEmpty() ? kept.without(origin) : kept.with(origin, ranges);
+    }
+
     /** Takes two images of one topic name. The first is null for a creation, the second for a deletion. */
     TopicIndex updated(TopicImage before, TopicImage after) {
         List<PartitionImage> old = before == null ? List.of() : before.partitionImages();
@@ -64,7 +92,8 @@ public final class TopicIndex {
         TopicIndex next = new TopicIndex();
         next.byMirror = byMirrorAfter(before, after);
         next.formerSources = counted(counted(formerSources, before, -1), after, 1);
-        next.partitions = partitions - old.size() + now.size();
+        next.kept = keptAfter(before, after);
+ next.partitions = partitions - old.size() + now.size();
         next.replicas = replicas;
         next.preferred = preferred;
         for (int i = 0; i < Math.max(old.size(), now.size()); i++) {

@@ -30,7 +30,7 @@ final class FailoverDisks {
         return disks.describe().map(description -> {
             List<String> blocked = new ArrayList<>();
             for (TopicImage topic : image.topics().values()) {
-                boolean internal = OwnTopics.contains(topic.name());
+                boolean internal = OwnTopics.holdsState(topic.name());
                 boolean mirrored = mirror.equals(topic.mirror()) && topic.mirrored() && selected.test(topic.name());
                 for (int number = 0; number < topic.partitions(); number++) {
                     PartitionId id = new PartitionId(topic.id(), number);

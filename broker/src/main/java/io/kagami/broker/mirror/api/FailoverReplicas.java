@@ -35,7 +35,7 @@ final class FailoverReplicas {
         List<String> degraded = new ArrayList<>();
         List<String> withoutSpare = new ArrayList<>();
         for (TopicImage topic : image.topics().values()) {
-            boolean needed = OwnTopics.contains(topic.name())
+            boolean needed = OwnTopics.holdsState(topic.name())
                     || (mirror.equals(topic.mirror())
                             && topic.role().isWrittenByMirror()
                             && selected.test(topic.name()));

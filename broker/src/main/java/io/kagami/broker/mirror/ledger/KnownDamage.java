@@ -120,10 +120,10 @@ public final class KnownDamage {
     }
 
     public CompletionStage<List<MirrorFinding>> ofInternalTopics() {
-        return onBrokers().thenCompose(pending -> losses(loss -> OwnTopics.contains(loss.topic()))
+        return onBrokers().thenCompose(pending -> losses(loss -> OwnTopics.holdsState(loss.topic()))
                 .thenApply(lost -> Stream.concat(
                                 pending.stream()
-                                        .filter(found -> OwnTopics.contains(found.topic()))
+                                        .filter(found -> OwnTopics.holdsState(found.topic()))
                                         .limit(LISTED_MAX),
                                 lost.stream())
                         .toList()));
@@ -138,7 +138,7 @@ public final class KnownDamage {
                                 .map(KnownDamage::finding),
                         pending.stream())
                 .collect(Collectors.groupingBy(
-                        found -> OwnTopics.contains(found.topic()) ? "" : found.topic(),
+                        found -> OwnTopics.holdsState(found.topic()) ? "" : found.topic(),
                         Collectors.mapping(MirrorFinding::notice, Collectors.toList())))));
     }
 

@@ -1,5 +1,6 @@
 package io.kagami.broker.mirror.ports;
 
+import io.kagami.broker.mirror.kept.KeptStore;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.SharedCall;
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -47,10 +48,10 @@ public final class ClusterPushes implements LocalPushes, AutoCloseable {
     private final ExecutorService readers = Platform.current().newPool("push", READER_THREADS);
     private final ExecutorService bucketReaders = Platform.current().newPool("mirror-bucket", BUCKET_THREADS);
 
-    public ClusterPushes(Cluster cluster, Partitions partitions, NodeCalls calls) {
+    public ClusterPushes(Cluster cluster, Partitions partitions, NodeCalls calls, KeptStore kept) {
         this.cluster = cluster;
         this.partitions = partitions;
-        this.retained = new ClusterRetainedRecords(cluster, calls);
+        this.retained = new ClusterRetainedRecords(cluster, calls, kept);
         this.reports = SharedProposals.of(batch -> cluster.propose(new PushRecord.Progressed(batch)));
     }
 

@@ -1,12 +1,14 @@
 package io.kagami.broker.mirror.ports;
 
+import io.kagami.mirror.ports.KeptRange;
+import io.kagami.broker.mirror.kept.KeptStore;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.SharedCall;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.PushRecord;
-import io.kagami.broker.mirror.retain.RetainCalls;
+import io.kagami.broker.mirror.kept.RetainCalls;
 import io.kagami.broker.network.rpc.NodeCalls;
 import io.kagami.mirror.copy.align.core.CopyBack;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -27,9 +29,11 @@ final class ClusterRetainedRecords implements RetainedRecords {
 
     private final Cluster cluster;
     private final NodeCalls calls;
+ private final KeptStore store;
     private final SharedCall<PushRecord.RestoredLog, ClusterImage> restored;
 
-    ClusterRetainedRecords(Cluster cluster, NodeCalls calls) {
+    ClusterRetainedRecords(Cluster cluster, NodeCalls calls, KeptStore store) {
+ this.store = store;
         this.cluster = cluster;
         this.calls = calls;
         this.restored = SharedProposals.of(logs -> cluster.propose(new PushRecord.Restored(logs)));
@@ -47,23 +51,26 @@ final class ClusterRetainedRecords implements RetainedRecords {
 
     @Override
     public CompletionStage<List<Integer>> retain(MirrorPartition partition, Range range) {
-        List<Integer> isr = cluster.image()
+        PartitionImage image = cluster.image()
                 .partition(idOf(partition))
-                .map(PartitionImage::isr)
-                .orElse(List.of());
-        return isr.isEmpty()
+                .filter(found -> found.leader() != PartitionImage.NO_LEADER)
+                .orElse(null);
+        return image == null
                 ? CompletableFuture.failedFuture(
-                        new Refused(Errors.LEADER_NOT_AVAILABLE.code(), partition + " has no in-sync replica"))
-                : Tasks.all(isr.stream()
-                                .map(node -> calls.on(node, RetainCalls.class, "", RETAIN_TIMEOUT_MS)
-                                        .retain(partition, range)
-                                        .toCompletableFuture())
-                                .toList())
-                        .thenApply(retained -> isr);
+                        new Refused(Errors.LEADER_NOT_AVAILABLE.code(), partition + " has no leader"))
+                : calls.on(image.leader(), RetainCalls.class, "", RETAIN_TIMEOUT_MS)
+                        .retain(partition, range)
+                        .thenApply(retained -> List.of(image.leader()));
     }
 
     @Override
     public CompletionStage<ByteBuffer> read(int node, MirrorPartition partition, long pushId, long offset) {
+        KeptRange range = store.owned(partition, pushId).orElse(null);
+        if (range != null) {
+            return offset >= range.toOffset() || (range.shortened() && offset < range.fromOffset())
+                    ? CompletableFuture.completedFuture(ByteBuffer.allocate(0))
+                    : store.read(range.name(), offset);
+        }
         return node == cluster.nodeId() || cluster.image().brokers().isActive(node)
                 ? calls.on(node, RetainCalls.class, "", READ_TIMEOUT_MS).read(partition, pushId, offset)
                 : CompletableFuture.failedFuture(new Refused(

@@ -1,5 +1,7 @@
 package io.kagami.broker.mirror.ports;
 
+import io.kagami.mirror.ports.KeptRange.Purpose;
+import io.kagami.broker.mirror.kept.NodeKeptRanges;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.LastBatch;
@@ -52,14 +54,14 @@ public final class LocalBroker implements LocalPartitions {
     private final MirrorChanges changes;
     private final EpochRaises raises;
     private final Partitions partitions;
-    private final SalvageLoop salvage;
+    private final NodeKeptRanges kept;
 
-    public LocalBroker(Cluster cluster, Partitions partitions, SalvageLoop salvage, MirrorChanges changes) {
+    public LocalBroker(Cluster cluster, Partitions partitions, NodeKeptRanges kept, MirrorChanges changes) {
         this.changes = changes;
         this.cluster = cluster;
         this.raises = new EpochRaises(cluster);
         this.partitions = partitions;
-        this.salvage = salvage;
+        this.kept = kept;
     }
 
     @Override
@@ -79,8 +81,10 @@ public final class LocalBroker implements LocalPartitions {
                 view.sizeInBytes());
     }
 
-    @Override
-    public long blockedMs(MirrorPartition partition) {
+
+
+ @Override
+ public long blockedMs(MirrorPartition partition) {
         return partitions
                 .get(partition.topicId(), partition.partition())
                 .map(Partition::blockedMs)
@@ -322,19 +326,18 @@ public final class LocalBroker implements LocalPartitions {
     }
 
     @Override
-    public CompletionStage<Optional<Salvaged>> salvage(MirrorPartition partition, long from, long to) {
-        return on(partition, local -> salvage.copy(local, from, to).thenApply(copied -> copied.map(this::salvaged)));
+    public CompletionStage<Optional<Salvaged>> salvage(MirrorPartition partition, Purpose purpose, long from, long to) {
+        return on(partition, local -> kept.keep(local, partition, purpose, from, to));
     }
 
     @Override
-    public CompletionStage<Salvaged> keep(
-            MirrorPartition partition, long from, long to, String suffix, ByteBuffer batch) {
-        return on(
-                partition, local -> salvage.keep(local, from, to, suffix, batch).thenApply(this::salvaged));
+    public CompletionStage<Salvaged> keepTail(MirrorPartition partition, boolean duplicate, long from, long to, ByteBuffer batches) {
+        return on(partition, local -> kept.keepTail(local, partition, duplicate, from, to, batches));
     }
 
-    private Salvaged salvaged(SalvageFile file) {
-        return new Salvaged(cluster.nodeId(), file.path().toString(), file.sha256(), file.bytes());
+    @Override
+    public CompletionStage<Salvaged> quarantine(MirrorPartition partition, long from, long to, ByteBuffer batch) {
+        return on(partition, local -> kept.quarantine(local, from, to, batch));
     }
 
     @Override

@@ -35,11 +35,12 @@ final class ReplicaFetchers {
                 || image.replicas().size() <= 1
                 || image.leader() == PartitionImage.NO_LEADER
                 || image.leader() == context.self()
-                || !image.settled(context.self())) {
+                || !image.settled(context.self())
+ || replica.role().isWithheld()) {
             remove(replica);
             return;
         }
-        int index = OwnTopics.reserved(replica.topic())
+        int index = OwnTopics.reserved(replica.topic()) && !OwnTopics.isKept(replica.topic())
                 ? INTERNAL_INDEX
                 : Math.floorMod(
                         31 * replica.topic().hashCode() + replica.partition(),

@@ -61,7 +61,7 @@ final class IsrShrinks {
         PartitionImage partition = replica.role().image();
         if (!partition.ledBy(cluster.nodeId())
                 || replica.mode() == Partition.Mode.OFFLINE
-                || OwnTopics.contains(replica.topic())) {
+                || OwnTopics.holdsState(replica.topic())) {
             return Optional.empty();
         }
         return image.topic(replica.topicId())

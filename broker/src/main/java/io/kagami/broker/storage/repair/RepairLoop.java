@@ -123,7 +123,7 @@ public final class RepairLoop implements Repairs, AutoCloseable {
             }
         }
         damaged.sort(Comparator.comparing(
-                        (Damaged each) -> !OwnTopics.contains(each.replica().topic()))
+                        (Damaged each) -> !OwnTopics.holdsState(each.replica().topic()))
                 .thenComparing(each -> each.replica().toString()));
         return damaged;
     }

@@ -59,7 +59,7 @@ public final class InternalScrub implements AutoCloseable {
         List<String> damaged = new ArrayList<>();
         try {
             for (Log log : logs.list()) {
-                if (OwnTopics.contains(log.topic())) {
+                if (OwnTopics.holdsState(log.topic())) {
                     scrub(log, skipped);
                     if (isPending(log)) {
                         damaged.add(log.name());

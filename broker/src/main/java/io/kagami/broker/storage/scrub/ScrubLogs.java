@@ -35,7 +35,7 @@ final class ScrubLogs {
     List<Log> list() {
         return partitions.all().stream()
                 .map(each -> new Log(
-                        (OwnTopics.contains(each.topic()) ? "0/" : "1/") + each.topicId() + "/" + each.partition(),
+                        (OwnTopics.holdsState(each.topic()) ? "0/" : "1/") + each.topicId() + "/" + each.partition(),
                         each.topic(),
                         each.topicId(),
                         each.partition(),

@@ -213,7 +213,7 @@ final class DiscardChecks {
     private static Map<PartitionId, BucketHead> userHeads(Point point) {
         Optional<ClusterImage> image = PointState.imageOf(point);
         Map<PartitionId, BucketHead> heads = new TreeMap<>(point.heads());
-        heads.keySet().removeIf(id -> OwnTopics.contains(topicOf(image, id)));
+        heads.keySet().removeIf(id -> OwnTopics.holdsState(topicOf(image, id)));
         return heads;
     }
 

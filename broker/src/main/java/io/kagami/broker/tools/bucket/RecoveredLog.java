@@ -90,7 +90,7 @@ final class RecoveredLog {
         }
         log.advanceStart(head.startOffset());
         downloaded = log.view();
-        if (!before.mirroring().readOnly()) {
+        if (!before.mirroring().readOnly() && !OwnTopics.isKept(log.name().topic())) {
             int epoch = PointRecovery.leaderEpoch(before);
             log.commitOpen(
                     epoch, open -> downloaded.endOffset() == head.endOffset() && transactions.hasCommitted(id, open));

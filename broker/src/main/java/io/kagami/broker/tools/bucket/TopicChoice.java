@@ -1,5 +1,6 @@
 package io.kagami.broker.tools.bucket;
 
+import io.kagami.broker.metadata.core.KeptLogs;
 import io.kagami.broker.bucket.format.Point;
 import io.kagami.broker.metadata.core.ClusterState;
 import io.kagami.broker.metadata.core.OwnTopics;
@@ -41,10 +42,10 @@ final class TopicChoice {
     }
 
     private boolean includes(TopicImage topic) {
+        String name = KeptLogs.rangeOf(topic).map(range -> range.origin().topic()).orElse(topic.name());
         return patterns.isEmpty()
-                || OwnTopics.contains(topic.name())
-                || patterns.stream()
-                        .anyMatch(pattern -> pattern.matcher(topic.name()).matches());
+                || OwnTopics.contains(name)
+                || patterns.stream().anyMatch(pattern -> pattern.matcher(name).matches());
     }
 
     /** The topics of the new cluster, by name. It has no transaction log, because no transaction or producer continues. */

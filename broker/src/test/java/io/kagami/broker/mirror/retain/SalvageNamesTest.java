@@ -1,4 +1,4 @@
-package io.kagami.broker.mirror.retain;
+package io.kagami.broker.mirror.kept;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

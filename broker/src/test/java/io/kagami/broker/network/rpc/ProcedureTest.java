@@ -33,7 +33,7 @@ class ProcedureTest {
                 "io.kagami.broker.storage.disk.DiskReports",
                 "io.kagami.broker.partition.api.fetch.HighWatermarks",
                 "io.kagami.broker.mirror.ledger.LedgerCalls",
-                "io.kagami.broker.mirror.retain.SavedRangeCalls",
+                "io.kagami.broker.mirror.kept.SavedRangeCalls",
                 "io.kagami.broker.mirror.ports.ClusterGroups$GroupCalls",
                 "io.kagami.broker.mirror.state.StateCalls",
                 "io.kagami.broker.mirror.verify.ReplicaLogs"

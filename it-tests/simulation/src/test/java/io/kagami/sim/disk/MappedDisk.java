@@ -70,6 +70,11 @@ record MappedDisk(SimProvider provider, Disk real) implements Disk {
     }
 
     @Override
+    public boolean isShared(Path file) throws IOException {
+        return real.isShared(file);
+    }
+
+    @Override
     public boolean link(Path file, Path link) throws IOException {
         return real.link(file, link);
     }

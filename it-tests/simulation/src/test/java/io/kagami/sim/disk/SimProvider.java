@@ -156,6 +156,7 @@ final class SimProvider extends FileSystemProvider {
             throw failure(link, "Operation not permitted");
         }
         create(link, parts, tree -> inode);
+ inode.tree.linked.add(inode);
     }
 
     @Override
@@ -265,8 +266,12 @@ final class SimProvider extends FileSystemProvider {
     }
 
     @Override
-    public Map<String, Object> readAttributes(Path path, String attributes, LinkOption... options) {
-        throw new UnsupportedOperationException();
+    public Map<String, Object> readAttributes(Path path, String attributes, LinkOption... options) throws IOException {
+        if (!attributes.equals("unix:nlink")) {
+            throw new UnsupportedOperationException();
+        }
+        Inode inode = existing(path, call(DiskCall.STAT, path));
+        return Map.of("nlink", inode.tree.namesOf(inode));
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.kagami.sim.disk;
 
+import java.util.Collections;
+import java.util.Set;
 import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.function.Function;
@@ -9,6 +11,19 @@ final class Tree {
     final DirectoryInode root = new DirectoryInode(this, 0);
     final Journal journal = new Journal();
     long usedBytes;
+
+    /** The files that have had a second name. */
+    final Set<Inode> linked = Collections.newSetFromMap(new IdentityHashMap<>());
+
+    int namesOf(Inode file) {
+        return linked.contains(file) ? namesIn(root, file) : 1;
+    }
+
+    private static int namesIn(DirectoryInode directory, Inode file) {
+        return directory.cached.values().stream()
+                .mapToInt(each -> each instanceof DirectoryInode child ? namesIn(child, file) : each.equals(file) ? 1 : 0)
+                .sum();
+    }
 
     /** A new tree in which the chosen entries and contents of this one are durable. */
     Tree rebuild(Function<DirectoryInode, Map<String, Inode>> entries, Function<FileInode, Pages> content) {
@@ -27,7 +42,10 @@ final class Tree {
         entries.apply(source).forEach((name, inode) -> {
             Inode copy;
             if (inode instanceof FileInode file) {
-                copy = files.computeIfAbsent(
+                if (files.containsKey(file)) {
+ target.tree.linked.add(files.get(file));
+ }
+ copy = files.computeIfAbsent(
                         file, old -> new FileInode(target.tree, old.modifiedMs, content.apply(old)));
                 ((FileInode) copy).originals.putAll(file.originals);
             } else {

@@ -216,7 +216,7 @@ final class TrustingOperator {
         steps.take(site, "the accept of " + topic, previews, () -> {
             ListKeptRecordsResponse kept = site.operator.kept(topic);
             List<KeptItem> inLog = kept.items().stream()
-                    .filter(item -> !Item.isFile(item.ids().get(0)))
+                    .filter(item -> !Item.isSaved(item.ids().get(0)))
                     .toList();
             if (!inLog.isEmpty()) {
                 boolean deletes = inLog.stream()

@@ -6,7 +6,7 @@ public enum Threshold {
     BACKLOG_BYTES_MIN("broker/partition/SpaceGate", "appendMirrored|replicate"),
     SMALL_BYTES("broker/bucket/offload/EvictionPlan", "<init>"),
     ARENA_BYTES("log/disk/AlignedBuffers", "grow"),
-    DOWNLOAD_BYTES_MAX("broker/mirror/retain/OffloadedRanges", "downloadBytesMax"),
+    DOWNLOAD_BYTES_MAX("broker/mirror/kept/OffloadedRanges", "downloadBytesMax"),
     NOTICE_SECONDS("broker/server/RetentionDeclaration", "declaration"),
     SMALL_LOGS_BYTES("broker/tools/bucket/LazyLogs", "large"),
     OBJECT_BYTES_MAX("broker/bucket/upload/Uploader$Limits", "of");

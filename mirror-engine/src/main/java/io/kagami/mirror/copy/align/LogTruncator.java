@@ -1,5 +1,8 @@
 package io.kagami.mirror.copy.align;
 
+import io.kagami.mirror.kept.core.FileRules;
+import io.kagami.protocol.status.KeptItem.Cause;
+import io.kagami.mirror.ports.KeptRange.Purpose;
 import static io.kagami.mirror.copy.align.Cancellable.ifCurrent;
 
 import io.kagami.log.core.Removal;
@@ -28,7 +31,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Truncates a destination log in this order: rewind groups, salvage the bytes, write the ledger entry, lower stored stop positions, truncate. Each step
- * can be repeated after a crash, because the ledger ignores duplicates and the salvage file keeps its name. Used on the mirror's loop only.
+ * can be repeated after a crash, because the ledger ignores duplicates and the same batches find the same kept range. Used on the mirror's loop only.
  */
 final class LogTruncator {
     private static final Logger LOG = LoggerFactory.getLogger(LogTruncator.class);
@@ -73,6 +76,10 @@ final class LogTruncator {
                 case RESUMED_MIRRORING -> Kind.FAILBACK_CUT;
                 default -> throw new IllegalStateException("no alignment truncates for " + removal.reason());
             };
+        }
+
+        Cause cause() {
+            return FileRules.causeOf(List.of(mistake.isPresent() ? Kind.UNREAD_DELETED : kind()));
         }
 
         /** No stored stop position remains valid above this offset. */
@@ -395,7 +402,7 @@ final class LogTruncator {
     private CompletionStage<Optional<Salvaged>> salvage(PartitionAlignment part, Plan plan, Position at) {
         Removal.Extent removed = at.extentOf(plan.removal());
         return mirror.config().salvage() && plan.salvages() && !removed.isEmpty()
-                ? mirror.local().salvage(part.id(), removed.startOffset(), removed.endOffset())
+                ? mirror.local().salvage(part.id(), Purpose.of(plan.cause()), removed.startOffset(), removed.endOffset())
                 : CompletableFuture.completedFuture(Optional.empty());
     }
 

@@ -1,5 +1,8 @@
 package io.kagami.mirror.copy.leader;
 
+import io.kagami.mirror.ports.LocalPartitions.Times;
+import io.kagami.protocol.status.KeptItem.Cause;
+import io.kagami.mirror.ports.KeptRange.Purpose;
 import io.kagami.log.LogView;
 import io.kagami.log.NotLocalException;
 import io.kagami.log.StaleViewException;
@@ -34,7 +37,7 @@ import java.util.function.Supplier;
 /**
  * Tells a mistaken deletion on the source from retention and from an ordinary purge. A mistake has removed a record that the source's retention
  * would keep, from a compacted topic or before every group is known to have read it. The whole deleted range is then salvaged and added to the
- * ledger. If that is impossible, the topic's log start is held. Used on the mirror's loop only.
+ * ledger. If that is impossible, the topic's log start is held. An ordinary purge is kept for a while, without an entry. Used on the mirror's loop only.
  */
 public final class DeletionReview implements DeletionCheck {
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
@@ -72,7 +75,7 @@ public final class DeletionReview implements DeletionCheck {
         return Flow.attempt(() -> {
             Review review = new Review(deletion, false);
             return review.findMistake()
-                    .thenCompose(mistake -> mistake.map(review::saveOrHold).orElse(DONE));
+                    .thenCompose(mistake -> mistake.map(review::saveOrHold).orElseGet(review::keepPurge));
         });
     }
 
@@ -276,10 +279,14 @@ public final class DeletionReview implements DeletionCheck {
                     .thenApply(Optional::orElseThrow);
         }
 
-        private CompletableFuture<Boolean> losesRecordFrom(long offset) {
-            SourceRetention retention = configs.last(id.topic())
+        private SourceRetention retention() {
+            return configs.last(id.topic())
                     .map(onSource -> SourceRetention.of(onSource.values()))
                     .orElse(SourceRetention.UNLIMITED);
+        }
+
+        private CompletableFuture<Boolean> losesRecordFrom(long offset) {
+            SourceRetention retention = retention();
             UnexpiredRecords records = new UnexpiredRecords(mirror, deletion, retention);
             return handedOver
                     ? flow.on(records.inRetained(offset))
@@ -296,14 +303,45 @@ public final class DeletionReview implements DeletionCheck {
                     .thenApply(ends -> ends.get(key).offset());
         }
 
+        /**
+         * Nothing tells an application's purge from a mistake, so both are kept. Without the source's configs, that would be true of retention too. On a
+         * full disk, the records that are not mirrored yet need the space more.
+         */
+        CompletableFuture<Void> keepPurge() {
+            if (!mirror.config().salvage()
+                    || !mirror.cluster().supports(Feature.FORMAT_11)
+                    || endOffset <= startOffset
+                    || isRepartitionTopic()
+                    || configs.isDenied(id.topic())
+                    || mirror.saved().lacksSpace()) {
+                return DONE;
+            }
+            return losesRecordFrom(startOffset)
+                    .thenCompose(loses -> loses && mirror.config().syncs().destructiveConfigs()
+                            ? configs.read(List.of(id.topic())).thenCompose(fresh -> losesRecordFrom(startOffset))
+                            : CompletableFuture.completedFuture(loses))
+                    .thenCompose(loses -> !loses
+                            ? DONE
+                            : flow.on(mirror.local().times(id, endOffset - 1))
+                                    .thenCompose(times -> salvage(purgeWith(times.map(Times::firstMs).orElse(-1L))))
+                                    .thenAccept(kept -> {}));
+        }
+
+        /** @param newestMs the timestamp of the last purged batch, or -1 */
+        private Purpose purgeWith(long newestMs) {
+            SourceRetention retention = retention();
+            long ageMs = newestMs < 0 ? 0 : Math.max(0, mirror.executor().nowMs() - newestMs);
+            long leftMs = retention.ms() < 0 ? Long.MAX_VALUE : Math.max(1, retention.ms() - ageMs);
+            return new Purpose(Cause.PURGED, 0, Math.min(Purpose.PURGE_LIFETIME_MS_MAX, leftMs), retention.bytes());
+        }
+
         private CompletableFuture<Void> saveOrHold(Mistake mistake) {
             if (!mirror.cluster().supports(Feature.LAST_COPY)) {
                 hold.accept(id.topic());
                 throw new IllegalStateException(
                         mistake.cause() + ", and they can be salvaged only when all nodes are upgraded");
             }
-            return salvage()
-                    .thenCompose(file -> record(mistake.entry(mirror.executor().nowMs(), file)))
+            return salvage(Purpose.of(Cause.UNREAD_DELETED)).thenCompose(file -> record(mistake.entry(mirror.executor().nowMs(), file)))
                     .exceptionallyCompose(failure -> {
                         if (mirror.local().position(id).isEmpty()) {
                             return CompletableFuture.failedFuture(failure); // The next leader reviews the deletion.
@@ -314,8 +352,8 @@ public final class DeletionReview implements DeletionCheck {
                     });
         }
 
-        /** The file must have the markers of its transactions, so the salvage waits for those. */
-        private CompletableFuture<Optional<Salvaged>> salvage() {
+        /** The range must have the markers of its transactions, so the salvage waits for those. */
+        private CompletableFuture<Optional<Salvaged>> salvage(Purpose purpose) {
             if (!mirror.config().salvage()) {
                 return CompletableFuture.completedFuture(Optional.empty());
             }
@@ -323,7 +361,7 @@ public final class DeletionReview implements DeletionCheck {
             return flow.retry(PATIENCE_MS, this::requireStable)
                     .thenCompose(
                             stable -> flow.retry(view().isLocalFrom(startOffset) ? 0 : PATIENCE_MS, () -> mirror.local()
-                                    .salvage(id, startOffset, endOffset)));
+                                    .salvage(id, purpose, startOffset, endOffset)));
         }
 
         private CompletableFuture<Void> requireStable() {

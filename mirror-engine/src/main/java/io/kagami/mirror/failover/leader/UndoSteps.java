@@ -1,5 +1,7 @@
 package io.kagami.mirror.failover.leader;
 
+import io.kagami.protocol.status.KeptItem.Cause;
+import io.kagami.mirror.ports.KeptRange.Purpose;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.LogView;
@@ -96,13 +98,8 @@ final class UndoSteps {
     }
 
     private CompletableFuture<Void> prepend(Prefix prefix, Position log) {
-        part.note("restoring the deleted records from salvage files, which needs these nodes: "
-                + prefix.files().stream()
-                        .map(LogRewrite.SavedFile::node)
-                        .distinct()
-                        .map(String::valueOf)
-                        .collect(Collectors.joining(", ")));
-        List<Source> sources = new ArrayList<>();
+        part.note("restoring the deleted records");
+List<Source> sources = new ArrayList<>();
         for (int i = 0; i < prefix.files().size(); i++) {
             LogRewrite.SavedFile file = prefix.files().get(i);
 
@@ -175,7 +172,7 @@ final class UndoSteps {
         part.note("saving the records that were written after the point");
         String action =
                 what + " by an undo, which returned the topic to " + Instant.ofEpochMilli(rewound.pointTimeMs());
-        return flow.on(mirror.local().salvage(id, fromOffset, toOffset))
+        return flow.on(mirror.local().salvage(id, Purpose.of(Cause.UNDONE), fromOffset, toOffset))
                 .thenCompose(saved -> saved.map(file -> flow.on(mirror.ledger()
                                         .add(id.ledgerEntry(
                                                 mirror.executor().nowMs(),

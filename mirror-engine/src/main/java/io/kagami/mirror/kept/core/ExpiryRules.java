@@ -33,7 +33,7 @@ public final class ExpiryRules {
                 .filter(item -> item.isCausedBySource() && !exempt.test(item.topic()))
                 .toList();
         long topics = affected.stream().map(Item::topic).distinct().count();
-        long allBytes = inventory.logBytes() + bytes(affected.stream().filter(item -> Item.isFile(item.id())));
+        long allBytes = inventory.logBytes() + bytes(affected.stream().filter(item -> Item.isSaved(item.id())));
         int thirds = inventory.topics() <= FEW_TOPICS ? 2 : 1;
         return 3 * topics >= (long) thirds * inventory.topics()
                 || (allBytes > 0 && 3 * bytes(affected.stream()) >= thirds * allBytes);
@@ -44,19 +44,25 @@ public final class ExpiryRules {
     }
 
     public Expiry standing(Item item, Countdown countdown) {
-        if (retentionMs < 0 || !item.mayExpire()) {
+        if (retentionMs(item) < 0 || !item.mayExpire()) {
             return Expiry.NEVER;
         } else if (exempt.test(item.topic())) {
             return Expiry.EXEMPT;
         } else if (stopped && item.isCausedBySource()) {
             return Expiry.STOPPED;
         }
-        return countdown.isWarning() ? Expiry.IMMINENT : Expiry.SCHEDULED;
+        return countdown.isWarning() && item.lifetimeMs() < 0 ? Expiry.IMMINENT : Expiry.SCHEDULED;
+    }
+
+    private long retentionMs(Item item) {
+        return item.lifetimeMs() < 0 || retentionMs < 0
+                ? Math.max(item.lifetimeMs(), retentionMs)
+                : Math.min(item.lifetimeMs(), retentionMs);
     }
 
     /** The time that must still be counted, or -1 if the item does not expire. */
     public long remainingMs(Item item, Countdown countdown) {
-        return isScheduled(item) ? countdown.remainingMs(retentionMs) : -1;
+        return isScheduled(item) ? countdown.remainingMs(retentionMs(item)) : -1;
     }
 
     private boolean isScheduled(Item item) {
@@ -69,7 +75,7 @@ public final class ExpiryRules {
 
     /** The IDs of the items whose time runs now. */
     public Set<String> counting() {
-        return inventory.items().stream().filter(this::counts).map(Item::id).collect(Collectors.toSet());
+        return inventory.items().stream().filter(this::counts).map(Item::key).collect(Collectors.toSet());
     }
 
     /**
@@ -80,24 +86,24 @@ public final class ExpiryRules {
      */
     public Map<String, Countdown> advance(Map<String, Countdown> before, Set<String> countingBefore, long sinceMs) {
         Map<String, Countdown> after = new TreeMap<>();
-        if (retentionMs < 0) {
-            return after;
-        }
         after.putAll(before);
-        after.keySet().removeIf(inventory::covers);
+        after.keySet().removeIf(id -> retentionMs < 0 || inventory.covers(id));
         for (Item item : inventory.items()) {
-            Countdown countdown = before.getOrDefault(item.id(), Countdown.START);
+            if (retentionMs(item) < 0) {
+                continue;
+            }
+            Countdown countdown = before.getOrDefault(item.key(), Countdown.START);
             if (counts(item)) {
-                countdown = countdown.advance(countingBefore.contains(item.id()) ? sinceMs : 0, retentionMs);
+                countdown = countdown.advance(countingBefore.contains(item.key()) ? sinceMs : 0, retentionMs(item));
             } else if (!isScheduled(item)) {
                 countdown = countdown.withoutWarning();
             }
-            after.put(item.id(), countdown);
+            after.put(item.key(), countdown);
         }
         return after;
     }
 
     public boolean isDue(Item item, Countdown countdown) {
-        return counts(item) && countdown.isDue(retentionMs);
+        return counts(item) && (item.lifetimeMs() == 0 || countdown.isDue(retentionMs(item)));
     }
 }

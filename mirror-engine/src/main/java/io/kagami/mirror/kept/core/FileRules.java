@@ -1,13 +1,20 @@
 package io.kagami.mirror.kept.core;
 
+import java.util.Comparator;
+import java.util.List;
 import io.kagami.protocol.ledger.LedgerEntry.Kind;
 import io.kagami.protocol.status.KeptItem.Cause;
 
-/** What the ledger entry of a salvage file says about it. */
+/** What the ledger entries of saved records say about them. */
 public final class FileRules {
     private FileRules() {}
 
-    public static Cause causeOf(Kind kind) {
+    /** Several entries can name the same records. */
+    public static Cause causeOf(List<Kind> kinds) {
+        return kinds.stream().map(FileRules::causeOf).max(Comparator.naturalOrder()).orElse(Cause.UNRECORDED);
+    }
+
+    private static Cause causeOf(Kind kind) {
         return switch (kind) {
             case UNREAD_DELETED -> Cause.UNREAD_DELETED;
             case RETENTION_GAP -> Cause.BEFORE_GAP;
@@ -24,11 +31,8 @@ public final class FileRules {
     public static boolean mayExpire(Cause cause, boolean acknowledged) {
         return cause == Cause.TAIL
                 ? acknowledged
-                : cause != Cause.DAMAGE && cause != Cause.UNRECORDED && cause != Cause.FILE_LOST;
+                : cause != Cause.DAMAGE && cause != Cause.UNRECORDED && cause != Cause.HANDOVER;
     }
 
-    /** Whether an operator expects the file for an undo or after one, and must therefore learn of its loss. */
-    public static boolean isOnlyCopy(Kind kind) {
-        return kind == Kind.UNREAD_DELETED || kind == Kind.UNDONE;
-    }
+
 }

@@ -1,5 +1,7 @@
 package io.kagami.mirror.kept.core;
 
+import java.util.Optional;
+import io.kagami.protocol.records.KeptId;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.KeptItem.Cause;
 import java.util.List;
@@ -7,8 +9,9 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The smallest thing that is accepted or expires: a topic's copy, its hold, its halted partitions, or one salvage file.
+ * The smallest thing that is accepted or expires: a topic's copy, its hold, its halted partitions, one kept range, or one salvage file.
  *
+ * @param lifetimeMs after which it expires without a warning; -1 if only {@code kept.retention.ms} applies
  * @param obstacle why it cannot be accepted now, or null
  * @param detail null if there is none
  */
@@ -20,8 +23,34 @@ public record Item(
         Amount amount,
         boolean undoable,
         boolean mayExpire,
+        long lifetimeMs,
         String detail,
         String obstacle) {
+    /** Separates the part of an ID that can change without restarting the item's expiry. */
+    private static final String REVISION = "+";
+
+    public Item(String id, String topic, Uuid topicId, Cause cause, Amount amount, boolean undoable, boolean mayExpire, String detail, String obstacle) {
+        this(id, topic, topicId, cause, amount, undoable, mayExpire, -1, detail, obstacle);
+    }
+
+    public static String id(String topic, Cause cause, KeptId range) {
+        return prefix(topic, cause) + range;
+    }
+
+    public static Optional<KeptId> keptIdOf(String id) {
+        return KeptId.parse(id.substring(id.lastIndexOf('/') + 1));
+    }
+
+    /** An accept of the ID covers these facts too. */
+    public static String revised(String id, Object facts) {
+        return id + REVISION + Printable.digest(facts.toString()).substring(0, 8);
+    }
+
+    /** The ID without its revision. */
+    public String key() {
+        return id.contains(REVISION) ? id.substring(0, id.indexOf(REVISION)) : id;
+    }
+
     /**
      * An operator confirms IDs, and the expiry counts time by them. The facts must therefore differ after a further mistake, and be the same on every
      * coordinator.
@@ -43,8 +72,8 @@ public record Item(
         return id.startsWith(prefix(topicOf(id), cause));
     }
 
-    /** Whether the ID is that of a salvage file, rather than of records in the topic's log. */
-    public static boolean isFile(String id) {
+    /** Whether the ID is that of a range or a file, rather than of records in the topic's log. */
+    public static boolean isSaved(String id) {
         return Stream.of(
                         Cause.DELETED,
                         Cause.RECREATED,
@@ -58,15 +87,15 @@ public record Item(
 
     /** Whether something on the source has caused it, rather than a command on this cluster. */
     boolean isCausedBySource() {
-        return !isFile(id)
+        return !isSaved(id)
                 || cause == Cause.UNREAD_DELETED
                 || cause == Cause.BEFORE_GAP
                 || cause == Cause.SOURCE_TRUNCATED;
     }
 
     public Item with(Amount counted) {
-        return new Item(id, topic, topicId, cause, counted, undoable, mayExpire, detail, obstacle);
-    }
+        return new Item(id, topic, topicId, cause, counted, undoable, mayExpire, lifetimeMs, detail, obstacle);
+ }
 
     /** Applies the state of the item's topic. It can only take abilities away, and the first obstacle stays. */
     public Item restrict(boolean canUndo, boolean canExpire, String otherObstacle) {
@@ -78,6 +107,7 @@ public record Item(
                 amount,
                 undoable && canUndo,
                 mayExpire && canExpire,
+ lifetimeMs,
                 detail,
                 obstacle == null ? otherObstacle : obstacle);
     }

@@ -87,10 +87,10 @@ record RemoteSalvage(PushContext context, MirrorPartition id) {
         batches.forEach(batch -> bytes.put(PlainBatches.committed(batch)));
         long first = batches.get(0).baseOffset();
         long last = batches.get(batches.size() - 1).lastOffset();
-        String suffix = kind == LedgerEntry.Kind.TAIL_BACKUP ? SalvageName.BACKUP_SUFFIX : "";
+        
         return context.mirror()
                 .local()
-                .keep(id, first, last + 1, suffix, bytes.flip())
+                .keepTail(id, kind == LedgerEntry.Kind.TAIL_BACKUP, first, last + 1, bytes.flip())
                 .thenCompose(file -> context.mirror()
                         .ledger()
                         .add(id.ledgerEntry(

@@ -1,5 +1,7 @@
 package io.kagami.mirror.runtime.leader;
 
+import io.kagami.log.core.Removal;
+import io.kagami.protocol.platform.Tasks;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.LeaderContext;
@@ -431,6 +433,16 @@ public final class MirrorLeader implements LeaderCalls {
                                 each.getValue()))
                         .reduce(RemovalCount.NONE, RemovalCount::plus),
                 local ? mirror.pushes().readers() : mirror.pushes().bucketReaders());
+    }
+
+    @Override
+    public CompletionStage<Void> deleteAccepted(Map<MirrorPartition, Long> endOffsets) {
+        return Tasks.all(endOffsets.entrySet().stream()
+                        .map(each -> mirror.local()
+                                .remove(each.getKey(), Removal.below(each.getValue(), Removal.Reason.ACCEPTED))
+                                .toCompletableFuture())
+                        .toList())
+                .thenAccept(removed -> {});
     }
 
     /** Reads the source's metadata and the stored positions first, because the topic need not be in a mirror. */

@@ -1,5 +1,10 @@
 package io.kagami.mirror.undo.coordinator;
 
+import java.util.stream.Stream;
+import io.kagami.protocol.status.KeptItem.Cause;
+import io.kagami.protocol.ledger.Salvaged;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.undo.core.LogRewrite.Piece;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.SourceLoss;
@@ -38,6 +43,7 @@ import java.util.stream.IntStream;
  *
  * @param deletions the topic's unacknowledged ones
  * @param past empty unless the topic returns to a point
+ * @param named false if only a pattern has selected the topic, which shows no doubt about its ordinary purges
  */
 record TopicReview(
         UndoContext context,
@@ -45,7 +51,8 @@ record TopicReview(
         UndoTarget.State source,
         List<PartitionStatus> statuses,
         List<LedgerEntry> deletions,
-        Optional<PastState> past) {
+        Optional<PastState> past,
+        boolean named) {
     /** A partition that has failed for one of these reasons still has a good copy. */
     private static final List<StatusCode> KEPT =
             List.of(StatusCode.RETENTION_GAP_KEPT, StatusCode.RETENTION_GAP_HALTED);
@@ -68,8 +75,9 @@ record TopicReview(
                 all.stream()
                         .filter(entry -> entry.topicId().equals(topic.topicId()))
                         .toList(),
-                past);
-    }
+ past,
+ named);
+ }
 
     private Position log(int partition) {
         return statuses.get(partition).log().orElseThrow();
@@ -87,46 +95,68 @@ record TopicReview(
     }
 
     Optional<Mistake> mistake() {
-        DestinationConfigs own = configs();
-        Map<String, String> values = source.configs().values();
         if (!isMirroredTopic()) {
             return Optional.of(source.topic().exists() ? Mistake.RECREATED : Mistake.DELETED);
-        } else if (HeldRecords.marked(own).any()
-                || own.heldBy(EffectiveConfigs.of(values, source.configs().overridden()))
-                        .any()) {
+        } else if (hasHeldConfig()) {
             return Optional.of(Mistake.CONFIG);
         }
-        return shared().anyMatch(partition -> prefix(partition).isPresent())
-                        || statuses.stream().anyMatch(TopicReview::isKept)
+        return !prefixes().isEmpty() || statuses.stream().anyMatch(TopicReview::isKept)
                 ? Optional.of(Mistake.DELETE_RECORDS)
                 : Optional.empty();
+    }
+
+    private boolean hasHeldConfig() {
+        DestinationConfigs own = configs();
+        return HeldRecords.marked(own).any()
+                || own.heldBy(EffectiveConfigs.of(source.configs().values(), source.configs().overridden())).any();
     }
 
     private static boolean isKept(PartitionStatus status) {
         return status.error() != null && KEPT.stream().anyMatch(status.error()::is);
     }
 
-    /** The files with records that the source has deleted by mistake, and that the log lacks. */
-    Optional<Prefix> prefix(int partition) {
-        long start = log(partition).startOffset();
-        Map<Long, SavedFile> files = new TreeMap<>();
-        deletions.stream()
-                .filter(entry ->
-                        entry.partition() == partition && entry.salvaged() != null && entry.firstOffset() < start)
-                .sorted(Comparator.comparingLong(LedgerEntry::lastOffset))
-                .forEach(entry -> files.put(
-                        entry.firstOffset(),
-                        new SavedFile(
-                                entry.salvaged().broker(), entry.salvaged().path(), entry.firstOffset())));
-        return files.isEmpty() ? Optional.empty() : Optional.of(new Prefix(List.copyOf(files.values()), start));
+    /**
+     * By partition, the purged records that return. One command purges all partitions, whichever of them a group had read, so they return together. If
+     * no group has missed any, they return only if nothing else explains the undo.
+     */
+    private Map<Integer, Prefix> prefixes() {
+        Map<Integer, Prefix> prefixes = new TreeMap<>();
+        boolean wanted = named && isMirroredTopic() && !hasHeldConfig();
+        for (PartitionStatus status : statuses) {
+            int partition = status.id().partition();
+            List<Piece> pieces = purged(status.id());
+            wanted |= pieces.stream().anyMatch(Piece::unread);
+            Prefix.of(pieces, log(partition).startOffset()).ifPresent(prefix -> prefixes.put(partition, prefix));
+        }
+        return wanted ? prefixes : Map.of();
+    }
+
+    /** A file counts until it has been imported. */
+    private List<Piece> purged(MirrorPartition id) {
+        Stream<Piece> ranges = mirror().saved().keptOf(id).stream()
+                .filter(range -> range.cause().isPurge())
+                .map(range -> new Piece(
+                        new SavedFile(Salvaged.ALL_REPLICAS, range.id().toString(), range.fromOffset()),
+                        range.toOffset(),
+                        range.cause() == Cause.UNREAD_DELETED));
+        Stream<Piece> files = deletions.stream()
+                .filter(entry -> entry.partition() == id.partition() && entry.salvaged() != null && entry.salvaged().keptId().isEmpty())
+                .map(entry -> new Piece(
+                        new SavedFile(entry.salvaged().broker(), entry.salvaged().path(), entry.firstOffset()),
+                        entry.lastOffset() + 1,
+                        true));
+        return Stream.concat(ranges, files)
+                .filter(piece -> piece.file().startOffset() < log(id.partition()).startOffset())
+                .toList();
     }
 
     UndoPlan plan(long toTimeMs) {
         Map<Integer, LogRewrite> rewrites = new TreeMap<>();
+ Map<Integer, Prefix> prefixes = prefixes();
         for (int partition = 0; partition < topic.partitions(); partition++) {
             int number = partition;
             past.map(state -> LogRewrite.of(state.rewind(topic.name(), number)))
-                    .or(() -> prefix(number).map(LogRewrite::of))
+                    .or(() -> Optional.ofNullable(prefixes.get(number)).map(LogRewrite::of))
                     .ifPresent(rewrite -> rewrites.put(number, rewrite));
         }
         return new UndoPlan(
@@ -179,7 +209,7 @@ record TopicReview(
     /** Why the topic cannot be stopped yet. */
     Optional<String> obstacle() {
         Optional<String> refilling = StopRules.forceReason(topic, statuses, mirror()::handedOverOffset)
-                .filter(cause -> statuses.stream().noneMatch(TopicReview::isKept))
+                .filter(cause -> statuses.stream().noneMatch(TopicReview::isKept) && !restoresHandover())
                 .map(Notice::cause);
         if (refilling.isPresent() || !isMirroredTopic()) {
             return refilling;
@@ -193,7 +223,16 @@ record TopicReview(
                 .findFirst();
     }
 
-    /** Whether the logs are about to follow a deletion on the source, which may first be saved in a file. */
+    /** A topic that the source has lost during its copy-back never catches up. The stop takes the rest from the handover's ranges. */
+    private boolean restoresHandover() {
+        return !isMirroredTopic()
+                && statuses.stream().anyMatch(status -> mirror().handedOverOffset(status.id()) >= 0)
+                && statuses.stream()
+                        .allMatch(status -> !status.isUnknown()
+                                && mirror().restorableOffset(status.id()) == mirror().handedOverOffset(status.id()));
+    }
+
+    /** Whether the logs are about to follow a deletion on the source, which may first be kept. */
     boolean awaitsDeletion() {
         return hasUnfollowedDeletion()
                 && !RetentionRules.hasOwnRetention(configs())
@@ -201,7 +240,7 @@ record TopicReview(
     }
 
     /**
-     * Whether the source lacks records that its retention would keep. A topic with its own retention keeps those without a hold or a file.
+     * Whether the source lacks records that its retention would keep. A topic with its own retention keeps those without a hold or a range.
      *
      * @param retainedStarts the sum of the offsets at which the source's logs would begin
      */

@@ -196,7 +196,7 @@ final class UndoReview {
                             });
                             return context.target().read(topic).thenCompose(source -> context.statuses(topic)
                                     .thenApply(statuses -> new TopicReview(
-                                            context, topic, source, statuses, List.of(), Optional.ofNullable(past))));
+                                            context, topic, source, statuses, List.of(), Optional.ofNullable(past), !request.unnamedTopics().contains(name))));
                         }))
                 .thenApply(found -> found.stream().flatMap(Optional::stream).toList());
     }

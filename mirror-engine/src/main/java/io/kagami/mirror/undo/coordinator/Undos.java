@@ -302,24 +302,15 @@ public final class Undos {
         return done;
     }
 
-    /** After a handover, the source has the records of the salvage files again. */
+    
     private CompletableFuture<Void> remove(String name) {
         UndoPlan plan = plans.get(name).orElseThrow();
         boolean undone = context.position(name).equals(Optional.of(Position.HANDED_OVER));
         Flow flow = mirror.flow();
         attempts.keySet().removeIf(id -> id.topic().equals(name));
         restored.remove(plan.pin());
-        return (undone ? settle(plan) : completedFuture(List.<LogRewrite.SavedFile>of()))
-                .thenCompose(files -> flow.each(files, 1, file -> mirror.saved()
-                        .remove(file.node(), file.path())
-                        .exceptionally(failure -> {
-                            LOG.atWarn()
-                                    .addKeyValue("file", file)
-                                    .addKeyValue("reason", Texts.reason(failure))
-                                    .log("A salvage file that an undo has restored stays in the list of kept records");
-                            return null;
-                        })))
-                .thenCompose(
+        return (undone ? new ReturnedRecords(mirror, name, plan).settle() : completedFuture(null))
+.thenCompose(
                         removed -> plan.hasPoint() ? flow.on(mirror.points().unpin(plan.pin())) : completedFuture(null))
                 .thenCompose(unpinned -> context.appender().prune())
                 .thenCompose(pruned -> plans.get(name).equals(Optional.of(plan))
@@ -327,17 +318,5 @@ public final class Undos {
                         : completedFuture(null));
     }
 
-    /** Acknowledges the mistakes, and completes with the files whose records have returned. */
-    private CompletableFuture<List<LogRewrite.SavedFile>> settle(UndoPlan plan) {
-        return context.deletions(List.of(plan.topicId())).thenCompose(deletions -> {
-            List<LogRewrite.SavedFile> files = new ArrayList<>(plan.files());
-            deletions.stream()
-                    .filter(entry -> entry.salvaged() != null && plan.settles(entry) && plan.returnsFromPoint(entry))
-                    .forEach(entry -> files.add(new LogRewrite.SavedFile(
-                            entry.salvaged().broker(), entry.salvaged().path(), entry.firstOffset())));
-            return mirror.flow()
-                    .on(mirror.ledger().acknowledge(mirror.name(), plan::settles))
-                    .thenApply(acknowledged -> files);
-        });
-    }
+
 }

@@ -1,5 +1,9 @@
 package io.kagami.mirror.undo.core;
 
+import io.kagami.protocol.ledger.Salvaged;
+import java.util.Optional;
+import java.util.Comparator;
+import java.util.ArrayList;
 import io.kagami.mirror.core.Cuts;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
@@ -9,8 +13,11 @@ public record LogRewrite(Prefix prefix, Rewind rewind) {
     /** Puts back what an abandoned rewrite has removed. */
     public static final LogRewrite ROLLBACK = new LogRewrite(null, null);
 
-    /** A salvage file with the offsets from {@code startOffset} on. */
+    /** A kept range or a salvage file, as a {@link Salvaged} names it, with the offsets from {@code startOffset} on. */
     public record SavedFile(int node, String path, long startOffset) {}
+
+    /** @param unread whether a group had not read its records */
+    public record Piece(SavedFile file, long endOffset, boolean unread) {}
 
     /**
      * Deleted records that return below the log's start.
@@ -19,6 +26,22 @@ public record LogRewrite(Prefix prefix, Rewind rewind) {
      * @param logStartOffset that of the log when the undo was planned
      */
     public record Prefix(List<SavedFile> files, long logStartOffset) {
+        /** Leaves out the pieces that add no offset. Empty if there is none. */
+        public static Optional<Prefix> of(List<Piece> pieces, long logStartOffset) {
+            List<SavedFile> files = new ArrayList<>();
+            long covered = -1;
+            for (Piece piece : pieces.stream()
+                    .sorted(Comparator.comparingLong((Piece each) -> each.file().startOffset())
+                            .thenComparingLong(each -> -each.endOffset()))
+                    .toList()) {
+                if (piece.endOffset() > covered) {
+                    files.add(piece.file());
+                    covered = piece.endOffset();
+                }
+            }
+            return files.isEmpty() ? Optional.empty() : Optional.of(new Prefix(List.copyOf(files), logStartOffset));
+        }
+
         public long startOffset() {
             return files.get(0).startOffset();
         }

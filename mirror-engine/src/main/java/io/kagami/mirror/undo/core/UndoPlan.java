@@ -77,7 +77,7 @@ public record UndoPlan(
                 topicId, desiredIndex, point, toTimeMs, transactional, rewrites, mirroredEnds, stage, target);
     }
 
-    /** The salvage files whose records the stop returns to the logs. */
+    /** The ranges and files whose records the stop returns to the logs. */
     public List<LogRewrite.SavedFile> files() {
         return rewrites.values().stream()
                 .flatMap(rewrite -> Stream.ofNullable(rewrite.prefix()))
@@ -98,23 +98,15 @@ public record UndoPlan(
                                 || rewindOf(entry)
                                         .filter(rewind -> entry.lastOffset() >= rewind.startOffset())
                                         .isPresent()
-                                || files().stream()
-                                        .anyMatch(file -> file.node()
-                                                        == entry.salvaged().broker()
-                                                && file.path()
-                                                        .equals(entry.salvaged().path())));
+                                || Optional.ofNullable(rewrites.get(entry.partition()))
+                                        .map(LogRewrite::prefix)
+                                        .filter(prefix -> entry.lastOffset() >= prefix.startOffset())
+                                        .isPresent());
             default -> false;
         };
     }
 
-    /** Whether the point has all records of a deletion that {@link #settles} accepts, so that its file is not needed. */
-    public boolean returnsFromPoint(LedgerEntry deletion) {
-        return rewindOf(deletion)
-                .filter(rewind -> rewind.topicId().equals(deletion.topicId())
-                        && rewind.startOffset() <= deletion.firstOffset()
-                        && deletion.lastOffset() < rewind.endOffset())
-                .isPresent();
-    }
+
 
     private Optional<LogRewrite.Rewind> rewindOf(LedgerEntry entry) {
         return Optional.ofNullable(rewrites.get(entry.partition())).map(LogRewrite::rewind);

@@ -1,5 +1,6 @@
 package io.kagami.broker.group.core.consumer;
 
+import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.ClusterImage;
 import io.kagami.mirror.core.BoundedRegex;
 import io.kagami.protocol.Printable;
@@ -31,7 +32,7 @@ public record RegexLookup(String regex, ClusterImage image, boolean refresh) {
             return new Result(
                     this,
                     image.topics().keySet().stream()
-                            .filter(topic -> matches.test(compiled, topic))
+                            .filter(topic -> !OwnTopics.isKept(topic) && matches.test(compiled, topic))
                             .collect(Collectors.toCollection(TreeSet::new)),
                     null);
         } catch (BoundedRegex.Invalid e) {

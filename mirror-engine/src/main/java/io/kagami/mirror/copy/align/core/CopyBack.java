@@ -11,7 +11,7 @@ import java.util.Optional;
 /**
  * The records of one partition that a handover has truncated, and that its replicas retain until they are copied back. A stop restores them.
  *
- * @param holders the nodes that retain them; none after a recovery from a bucket
+ * @param holders the nodes that are asked for them; none if a recovery from a bucket lacks them
  * @param stopId of the stop that has restored them, or 0
  * @param restoredOffset the log end offset after that, or -1
  */

@@ -1,5 +1,13 @@
-package io.kagami.broker.mirror.retain;
+package io.kagami.broker.mirror.kept;
 
+import io.kagami.broker.partition.Partitions;
+import io.kagami.broker.mirror.shard.ShardContext;
+import java.util.Optional;
+import io.kagami.protocol.status.KeptItem.Cause;
+import io.kagami.protocol.ledger.Salvaged;
+import io.kagami.protocol.records.KeptId;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.ports.KeptRange;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.broker.metadata.Cluster;
@@ -22,18 +30,52 @@ import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The salvage files of all nodes, as the mirror engine sees them. Thread-safe. */
-public final class ClusterSavedRanges implements SavedRanges {
+/** The kept ranges, and the salvage files of all nodes, as the mirror engine sees them. Thread-safe. */
+final class ClusterSavedRanges implements SavedRanges {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterSavedRanges.class);
     private static final long LIST_TIMEOUT_MS = 10_000;
     private static final long FILE_TIMEOUT_MS = 120_000;
 
     private final Cluster cluster;
     private final NodeCalls calls;
+ private final Partitions partitions;
+ private final KeptStore store;
 
-    public ClusterSavedRanges(Cluster cluster, NodeCalls calls) {
-        this.cluster = cluster;
-        this.calls = calls;
+    ClusterSavedRanges(ShardContext node, KeptStore store) {
+ this.store = store;
+        this.cluster = node.cluster();
+ this.calls = node.calls();
+ this.partitions = node.partitions();
+    }
+
+    @Override
+    public List<KeptRange> kept() {
+        return store.all().stream().filter(range -> !range.isEmpty()).toList();
+    }
+
+    @Override
+    public List<KeptRange> keptOf(MirrorPartition origin) {
+        return store.of(origin).stream().filter(range -> !range.isEmpty()).toList();
+    }
+
+    @Override
+    public CompletionStage<ByteBuffer> read(KeptId id, long offset) {
+        return store.read(id.range(), Math.max(offset, id.fromOffset()));
+    }
+
+    @Override
+    public CompletionStage<Void> end(KeptId id) {
+        return store.change(id.range(), range -> range.from(id.toOffset()));
+    }
+
+    @Override
+    public boolean lacksSpace() {
+ return !partitions.fullDisks().isEmpty();
+ }
+
+ @Override
+ public CompletionStage<Void> relabel(KeptId id, Cause cause) {
+        return store.change(id.range(), range -> Optional.of(range.with(KeptRange.Purpose.of(cause))));
     }
 
     @Override
@@ -55,6 +97,9 @@ public final class ClusterSavedRanges implements SavedRanges {
     /** The ledger of a recovered cluster also names nodes of the original one. */
     @Override
     public CompletionStage<ByteBuffer> read(int node, String path, long offset) {
+        if (node == Salvaged.ALL_REPLICAS) {
+            return read(KeptId.parse(path).orElseThrow(), offset);
+        }
         return cluster.image().brokers().isBroker(node)
                 ? on(node, FILE_TIMEOUT_MS, files -> files.read(path, offset))
                 : CompletableFuture.failedFuture(new Refused(

@@ -1,4 +1,4 @@
-package io.kagami.broker.mirror.retain;
+package io.kagami.broker.mirror.kept;
 
 import io.kagami.mirror.ports.SavedRanges;
 import java.nio.ByteBuffer;

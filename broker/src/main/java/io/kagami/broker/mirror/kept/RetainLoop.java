@@ -1,5 +1,11 @@
-package io.kagami.broker.mirror.retain;
+package io.kagami.broker.mirror.kept;
 
+import java.util.HashMap;
+import java.util.Map;
+import io.kagami.protocol.status.KeptItem.Cause;
+import io.kagami.mirror.ports.KeptRange.Purpose;
+import io.kagami.mirror.ports.KeptRange;
+import io.kagami.mirror.core.Feature;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -37,11 +43,18 @@ import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The thread {@code retain}, which writes, reads and deletes this node's retained segments. It ends when it is idle. Callers bound the number of their calls. */
-public final class RetainLoop implements RetainCalls, AutoCloseable {
+/**
+ * Keeps the records of handovers and undos for the partitions that this node leads. Its thread {@code retain} reads, imports and deletes the files in
+ * which an earlier release has retained them, and ends when it is idle. Callers bound the number of their calls.
+ */
+final class RetainLoop implements RetainCalls, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RetainLoop.class);
     private static final long SWEEP_MS = 1_000;
     private static final long RETRY_MS = 30_000;
+
+ /** The next holder imports its files only if the earlier ones have not. */
+ private static final int SWEEPS_PER_HOLDER = 30;
+
     private static final long CLOSE_MS = 5_000;
 
     private interface DiskCall<T> {
@@ -50,84 +63,69 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
 
     private final ShardContext node;
     private final RetainedSegments files;
+ private final RangeWriter writer;
+ private final Runnable onSalvaged;
     private final Optional<OffloadedRanges> offloaded;
 
-    /** The keys with pins whose own sweep is running. */
+    /** By key, the number of its sweeps that found it ready for an import. */
+    private final Map<TailId, Integer> waited = new HashMap<>();
+
+    /** The keys whose own sweep is running. */
     private final Set<TailId> releasing = new HashSet<>();
 
     private final ExecutorService thread = Platform.current().newPool("retain", 1);
 
-    /** Whether a sweep is running or scheduled. */
-    private boolean sweeping = true;
+
 
     private volatile boolean closed;
 
-    public RetainLoop(ShardContext node, RetainedSegments files, Optional<OffloadedRanges> offloaded) {
+    /** @param onSalvaged runs when files have become salvage files */
+    RetainLoop(ShardContext node, RetainedSegments files, RangeWriter writer, Runnable onSalvaged) {
         this.node = node;
         this.files = files;
-        this.offloaded = offloaded;
+        this.writer = writer;
+ this.offloaded = writer.offloaded();
+ this.onSalvaged = onSalvaged;
     }
 
-    public void start() {
+    void start() {
         node.calls().serve(RetainCalls.class, key -> this);
         sweep();
     }
 
     @Override
     public CompletionStage<Void> retain(MirrorPartition id, Range range) {
-        return retainLocal(id, range)
-                .exceptionallyCompose(failure -> Causes.of(failure) instanceof NotLocalException
-                        ? pinGap(id, range).thenCompose(pinned -> retain(id, range))
-                        : CompletableFuture.failedFuture(failure));
-    }
-
-    private CompletableFuture<Void> pinGap(MirrorPartition id, Range range) {
-        TailId key = keyOf(id, range.pushId());
-        return call(() -> {
-                    Span gap = files.firstGap(key, range.from(), range.to());
-                    Partition replica = node.partitions()
-                            .replica(id.topic(), id.partition())
-                            .orElseThrow(() -> new IOException("it has no replica of " + id));
-                    return bucket().retain(replica, key, gap)
-                            .thenCompose(pinned -> run(() -> {
-                                files.addPinned(
-                                        key, id.topic(), new Span(gap.from(), pinned.toOffset()), pinned.header());
-                                startSweeping();
-                            }));
-                })
-                .thenCompose(added -> added);
-    }
-
-    private OffloadedRanges bucket() {
-        return offloaded.orElseThrow(() -> new Refused(
-                Errors.KAFKA_STORAGE_ERROR.code(),
-                "handed-over records are in the bucket, but node "
-                        + node.cluster().nodeId() + " has no bucket.url"));
-    }
-
-    private CompletableFuture<Void> retainLocal(MirrorPartition id, Range range) {
-        return run(() -> {
-            // Only committed records are the same on all replicas, and a late call must not retain what was copied
-            // back.
-            long committed = node.partitions()
-                    .replica(id.topic(), id.partition())
-                    .filter(replica -> replica.settled()
-                            && (replica.mode() == Partition.Mode.WRITABLE
-                                    || isRewriting(node.cluster().image(), keyOf(id, range.pushId()))))
-                    .map(Partition::highWatermark)
-                    .orElse(-1L);
-            if (committed < (range.ahead() ? 0 : range.to())) {
-                throw new IOException("its replica of " + id + " has not committed all records yet");
+        return Flow.attempt(() -> {
+            ClusterImage image = node.cluster().image();
+            if (!image.brokers().supports(Feature.FORMAT_11)) {
+                throw new Refused(
+                        Errors.UNSUPPORTED_VERSION.code(),
+                        "a handover and an undo need the same release on every node; finish the upgrade first");
             }
-            startSweeping();
-            files.retain(
-                    keyOf(id, range.pushId()),
-                    id.topic(),
-                    range.from(),
-                    Math.min(committed, range.to()),
-                    range.ahead());
+            boolean rewriting = isRewriting(image, keyOf(id, range.pushId()));
+            // A late call must not keep what was copied back, or what a rewrite has put into the log.
+            Partition log = node.partitions()
+                    .get(id.topicId(), id.partition())
+                    .filter(found -> found.settled() && (rewriting || found.mode() == Partition.Mode.WRITABLE))
+                    .filter(found -> found.highWatermark() >= (range.ahead() ? 0 : range.to()))
+                    .orElseThrow(() -> new Refused(
+                            Errors.NOT_LEADER_OR_FOLLOWER.code(),
+                            "node " + node.cluster().nodeId() + " does not lead " + id + " with all records committed"));
+            if (rewriting && writer.store().owned(id, range.pushId()).isPresent()) {
+                return completedFuture(null);
+            }
+            Purpose purpose = Purpose.ownedBy(rewriting ? Cause.UNDOING : Cause.HANDOVER, range.pushId());
+            return NotLocalException.retry(() -> range.from() <= log.view().startOffset() ? 0 : log.view().endIfTruncated(range.from()), log.loop())
+                    .thenCompose(from -> writer.keep(log, new RangeWriter.Request(id, purpose, from, range.to())))
+                    .thenAccept(kept -> {});
         });
     }
+
+
+
+
+
+
 
     @Override
     public CompletionStage<ByteBuffer> read(MirrorPartition id, long pushId, long offset) {
@@ -139,7 +137,7 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
                             : files.pinnedFrom(key, offset).orElse(null);
                     return span == null
                             ? completedFuture(local)
-                            : bucket().read(key, span, offset)
+                            : writer.store().bucket().read(key, span, offset)
                                     .thenCompose(pinned -> pinned.hasRemaining()
                                             ? completedFuture(pinned)
                                             : read(id, pushId, span.to()));
@@ -150,8 +148,7 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
     /** Whether the key is that of an undo's stop, which may still need the records to refill the log. */
     private static boolean isRewriting(ClusterImage image, TailId key) {
         return image.topic(Uuids.toKafka(key.topicId()))
-                .filter(topic ->
-                        topic.stopping() && topic.role().lastStop().isUndo() && topic.desiredIndex() == key.id())
+                .filter(topic -> OwnedRanges.isRewriting(topic, key.id()))
                 .isPresent();
     }
 
@@ -159,21 +156,12 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
         return new TailId(Uuids.toJava(id.topicId()), id.partition(), pushId);
     }
 
-    private void startSweeping() {
-        if (!sweeping) {
-            sweeping = true;
-            sweep();
-        }
-    }
+
 
     /** Repeats for as long as this node has files. */
     private void sweep() {
         call(() -> {
-                    List<TailId> keys = files.keys();
-                    sweeping = !keys.isEmpty();
-                    return keys.stream()
-                            .map(key -> files.pinned(key).isEmpty() ? sweep(key) : sweepApart(key))
-                            .toList();
+                    return files.keys().stream().map(this::sweepApart).toList();
                 })
                 .thenCompose(Tasks::all)
                 .whenComplete((swept, failure) -> {
@@ -183,7 +171,7 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
                 });
     }
 
-    /** The other keys do not wait for the bucket. */
+    /** The other keys do not wait for the bucket or an import. */
     private CompletableFuture<Void> sweepApart(TailId key) {
         if (releasing.add(key)) {
             Flow.attempt(() -> sweep(key))
@@ -211,7 +199,7 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
                 .orElse(null);
         if (image.index() < key.id()
                 || isRewriting(image, key)
-                || (topic != null && topic.role().isPushed() && topic.push().id() == key.id())) {
+                || (topic != null && OwnedRanges.isPushing(topic, key.id()))) {
             return completedFuture(null);
         }
         Mirroring mirroring = topic == null
@@ -226,6 +214,21 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
         } else if (!copy.isPending()) {
             return deleteBelow(key, copy.restoredOffset(), replica)
                     .thenCompose(deleted -> run(() -> salvage(key, topic, copy)));
+        }
+        MirrorPartition id = new MirrorPartition(topic.mirror(), topic.name(), topic.id(), key.partition());
+        Span span = files.span(key);
+        Optional<KeptRange> range = writer.store().owned(id, key.id());
+        if (range.filter(kept -> kept.toOffset() >= Math.min(span.to(), copy.endOffset())).isPresent()) {
+            return deleteBelow(key, Long.MAX_VALUE, Optional.empty());
+        } else if (image.brokers().supports(Feature.FORMAT_11)
+                && waited.merge(key, 1, Integer::sum) > SWEEPS_PER_HOLDER * copy.holders().indexOf(node.cluster().nodeId())
+                && replica.filter(log -> log.highWatermark() >= span.to()).isEmpty()) {
+            return writer.keep(
+                            new RangeWriter.Request(
+                                    id, Purpose.ownedBy(Cause.HANDOVER, key.id()), Math.max(span.from(), copy.original().startOffset()), span.to()),
+                            Batches.of(offset -> read(id, key.id(), Math.max(offset, span.from())).toCompletableFuture().join()),
+                            Optional.empty())
+                    .thenAccept(kept -> {});
         }
         // Before its truncation, the replica still has the high watermark of the original log.
         return replica.isPresent() && mirroring.settled(node.cluster().nodeId())
@@ -250,8 +253,9 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
         for (Path file : files.salvage(key, topic.name(), copy.restoredOffset())) {
             LOG.atWarn()
                     .addKeyValue("file", file)
-                    .log("A failover did not restore these handed-over records, so they are kept in a salvage file");
+                    .log("A failover did not restore these handed-over records, so they stay kept");
         }
+        onSalvaged.run();
     }
 
     private CompletableFuture<Void> run(DiskAction work) {

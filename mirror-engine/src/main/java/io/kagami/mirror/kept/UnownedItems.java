@@ -4,7 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.kept.SavedFiles.File;
+import io.kagami.mirror.kept.SavedItems.Saved;
 import io.kagami.mirror.kept.core.Item;
 import io.kagami.mirror.kept.core.Rows;
 import io.kagami.mirror.operation.TopicResults;
@@ -22,33 +22,33 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 
-/** The salvage files of deleted mirrors and of no mirror. They have no coordinator, so any node serves them, and they never expire. Thread-safe. */
-public final class UnownedFiles {
-    private final SavedFiles files;
+/** The ranges and files of deleted mirrors and of no mirror. They have no coordinator, so any node serves them, and they never expire. Thread-safe. */
+public final class UnownedItems {
+    private final SavedItems files;
     private final InstantSource clock;
 
-    public UnownedFiles(BrokerPorts ports, InstantSource clock) {
-        this.files = new SavedFiles(ports.cluster(), ports.saved(), ports.ledger());
+    public UnownedItems(BrokerPorts ports, InstantSource clock) {
+        this.files = new SavedItems(ports.cluster(), ports.saved(), ports.ledger());
         this.clock = clock;
     }
 
     public CompletionStage<ListKeptRecordsResponse> list(TopicRequest request) {
         TopicSelector selector = TopicSelection.selector(request.topics(), request.exclude());
-        return files.list(SavedFiles.NO_MIRROR)
+        return files.list(SavedItems.NO_MIRROR)
                 .thenApply(found -> new ListKeptRecordsResponse(
                         (short) 0,
                         null,
                         Rows.of(found.byId().values().stream()
-                                .map(File::item)
+                                .map(Saved::item)
                                 .filter(item -> selector.matches(item.topic()))
                                 .map(item -> item.restrict(false, false, null))
                                 .toList()),
                         found.gaps()));
     }
 
-    /** Removes the files with these IDs. It can be repeated. */
+    /** Removes the items with these IDs. It can be repeated. */
     public CompletionStage<List<TopicResult>> remove(List<String> ids) {
-        return files.list(SavedFiles.NO_MIRROR)
+        return files.list(SavedItems.NO_MIRROR)
                 .thenCompose(found -> Tasks.all(ids.stream()
                         .collect(Collectors.groupingBy(Item::topicOf, TreeMap::new, Collectors.toList()))
                         .entrySet()
@@ -57,16 +57,16 @@ public final class UnownedFiles {
                         .toList()));
     }
 
-    private CompletableFuture<TopicResult> remove(String topic, List<String> ids, SavedFiles.Listing found) {
-        List<File> present =
-                ids.stream().map(found.byId()::get).filter(Objects::nonNull).toList();
+    private CompletableFuture<TopicResult> remove(String topic, List<String> ids, SavedItems.Listing found) {
+        List<Saved> present =
+                ids.stream().flatMap(id -> found.find(id).stream()).toList();
         if (present.size() < ids.size() && !found.gaps().isEmpty()) {
             return completedFuture(TopicResults.invalidState(topic, found.gaps().get(0)));
         }
-        List<Item> items = present.stream().map(File::item).toList();
+        List<Item> items = present.stream().map(Saved::item).toList();
         CompletableFuture<?> done =
-                AcceptanceEntries.write(files.ledger(), SavedFiles.NO_MIRROR, items, false, clock.millis());
-        for (File file : present) {
+                AcceptanceEntries.write(files.ledger(), SavedItems.NO_MIRROR, items, false, clock.millis());
+        for (Saved file : present) {
             done = done.thenCompose(previous -> files.remove(file));
         }
         return done.handle((removed, failure) -> failure == null

@@ -1,6 +1,5 @@
-package io.kagami.broker.mirror.ports;
+package io.kagami.broker.mirror.kept;
 
-import io.kagami.broker.mirror.retain.OffloadedRanges;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.log.SalvageFile;
@@ -16,10 +15,10 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 
 /**
- * The thread {@code salvage}, which copies what is about to be cut, one partition after the other, so that no partition waits for the copy of
+ * The thread {@code salvage}, which writes salvage files, one partition after the other, so that no partition waits for the copy of
  * another one. It ends when it has had nothing to do for a while.
  */
-public final class SalvageLoop implements AutoCloseable {
+final class SalvageLoop implements AutoCloseable {
     /** More than the partitions of one broker. */
     private static final int WAITING_MAX = 100_000;
 
@@ -31,7 +30,7 @@ public final class SalvageLoop implements AutoCloseable {
     private final Semaphore room = new Semaphore(WAITING_MAX);
     private volatile boolean closed;
 
-    public SalvageLoop(Partitions partitions, Optional<OffloadedRanges> offloaded) {
+    SalvageLoop(Partitions partitions, Optional<OffloadedRanges> offloaded) {
         this.partitions = partitions;
         this.offloaded = offloaded;
         this.thread = Platform.current().newPool("salvage", 1);
@@ -39,24 +38,9 @@ public final class SalvageLoop implements AutoCloseable {
 
     /** Completes on the partition's loop: with the file, empty when there was nothing, or with why there is none. */
     CompletableFuture<Optional<SalvageFile>> copy(Partition partition, long from, long to) {
-        if (offloaded.isPresent() && partition.readable() && !partition.view().isLocalFrom(from)) {
-            return copyOffloaded(partition, from, to, true);
-        }
-        // A local copy needs no bucket. It fails if the disk is too small, or if its segments are evicted meanwhile.
-        return run(partition, () -> partitions.salvage(partition, from, to))
-                .exceptionallyCompose(failure -> offloaded.isPresent()
-                                && !(failure instanceof IllegalArgumentException)
-                                && offloaded.get().has(partition, from)
-                        ? copyOffloaded(partition, from, to, !(failure instanceof StorageFault))
-                        : CompletableFuture.failedFuture(failure));
-    }
-
-    private CompletableFuture<Optional<SalvageFile>> copyOffloaded(
-            Partition partition, long from, long to, boolean mayDownload) {
-        return offloaded
-                .orElseThrow()
-                .salvage(partition, from, to, mayDownload)
-                .whenCompleteAsync((file, failure) -> {}, partition.loop());
+        return offloaded.isPresent() && partition.readable() && !partition.view().isLocalFrom(from)
+                ? offloaded.get().salvage(partition, from, to).whenCompleteAsync((file, failure) -> {}, partition.loop())
+                : run(partition, () -> partitions.salvage(partition, from, to));
     }
 
     /** As {@link #copy}, of bytes that are not in the log. */

@@ -1,4 +1,4 @@
-package io.kagami.broker.mirror.retain;
+package io.kagami.broker.mirror.kept;
 
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.RetainedRecords;

@@ -1,5 +1,7 @@
-package io.kagami.broker.mirror.retain;
+package io.kagami.broker.mirror.kept;
 
+import io.kagami.log.LogPrefix;
+import java.util.List;
 import io.kagami.broker.bucket.format.BucketReader;
 import io.kagami.broker.bucket.format.ChunkPrefixes;
 import io.kagami.broker.bucket.format.PinnedLog;
@@ -14,7 +16,6 @@ import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.partition.Partition;
 import io.kagami.log.LogDirectories;
 import io.kagami.log.LogName;
-import io.kagami.log.PinnedPrefix;
 import io.kagami.log.RetainedSegments.Span;
 import io.kagami.log.RetainedSegments.TailId;
 import io.kagami.log.SalvageFile;
@@ -71,10 +72,7 @@ public final class OffloadedRanges implements AutoCloseable {
         return new PartitionId(replica.topicId(), replica.partition());
     }
 
-    /** Whether the bucket has the replica's first record from this offset on. */
-    public boolean has(Partition replica, long offset) {
-        return chunksOf(images.get().bucket(), replica, offset, Long.MAX_VALUE).isPresent();
-    }
+
 
     /** The offloaded chunks with which a range of the log begins. Unlike later ones, they are known to equal it. */
     private static Optional<BucketHead> chunksOf(BucketState bucket, Partition replica, long from, long to) {
@@ -86,79 +84,71 @@ public final class OffloadedRanges implements AutoCloseable {
                 : Optional.empty();
     }
 
-    /**
-     * See {@link LogDirectories#salvage}.
-     *
-     * @param mayDownload false if a copy has already failed
-     */
-    public CompletableFuture<Optional<SalvageFile>> salvage(
-            Partition replica, long from, long to, boolean mayDownload) {
-        LogName log = new LogName(replica.topic(), replica.partition());
-        return call(salvages, () -> {
-            BucketState bucket = images.get().bucket();
-            BucketHead head = chunksOf(bucket, replica, from, to).orElse(null);
-            boolean copies = head == null || (mayDownload && head.chunks().sizeInBytes() <= downloadBytesMax(log));
-            return logs.salvageOffloaded(
-                    log, from, to, copies ? Optional.empty() : prefix(bucket, idOf(replica), head));
-        });
+    /** See {@link LogDirectories#salvageOffloaded}. */
+    CompletableFuture<Optional<SalvageFile>> salvage(Partition replica, long from, long to) {
+        return call(salvages, () -> logs.salvageOffloaded(new LogName(replica.topic(), replica.partition()), from, to));
     }
 
-    /** A complete file outlasts the bucket. A frozen cluster pins only what it must, because its keys may be read-only. */
+    /**
+     * The offloaded batches with which a range begins.
+     *
+     * @param openProducers those whose transactions continue after the batches
+     * @param write makes the bucket keep them
+     */
+    record Pin(PinnedRange range, List<Long> openProducers, Supplier<CompletableFuture<Void>> write) {}
+
+    /** Empty if the batches are few enough to be downloaded. It blocks on the bucket, and writes nothing. */
+    Optional<Pin> plan(Partition replica, String range, long from, long to) {
+        BucketState bucket = images.get().bucket();
+        BucketHead head = chunksOf(bucket, replica, from, to).orElse(null);
+        if (head == null
+                || head.chunks().sizeInBytes() <= downloadBytesMax(new LogName(replica.topic(), replica.partition()))) {
+            return Optional.empty();
+        }
+        String pin = Points.keptPinName(range);
+        try {
+            LogPrefix prefix = ChunkPrefixes.prefix(
+                            new BucketReader(store), idOf(replica), head, head.startOffset(), head.endOffset())
+                    .orElse(null);
+            return prefix == null
+                    ? Optional.empty()
+                    : Optional.of(new Pin(
+                            new PinnedRange(
+                                    pin, head.startOffset(), prefix.range().endOffset(), prefix.range().sizeInBytes()),
+                            prefix.openProducers(),
+                            () -> call(handovers, () -> {
+                                points.pinHeads(pin, bucket, Map.of(idOf(replica), head));
+                                return null;
+                            })));
+        } catch (IOException e) {
+            throw unavailable(e);
+        }
+    }
+
+    private static Refused unavailable(IOException cause) {
+        return new Refused(
+                Errors.KAFKA_STORAGE_ERROR.code(),
+                "the offloaded records cannot be kept or read in the bucket: " + cause.getMessage());
+    }
+
+    /** A copy outlasts the bucket. A frozen cluster pins only what it must, because its keys may be read-only. */
     private long downloadBytesMax(LogName log) {
         long room = logs.get(log).map(open -> open.space().room()).orElse(0L);
         int share = (int) Math.min(Integer.MAX_VALUE, room / DOWNLOAD_ROOM_DIVISOR);
         return Freeze.isFrozen(images.get()) ? room / 2 : Math.min(DOWNLOAD_BYTES_MAX, share);
     }
 
-    private Optional<PinnedPrefix> prefix(BucketState bucket, PartitionId id, BucketHead head) throws BucketException {
-        String pin = pinName(
-                "salvage",
-                bucket.prefix(),
-                id.topicId(),
-                id.partition(),
-                head.generation(),
-                head.startOffset(),
-                head.endOffset());
-        return ChunkPrefixes.prefix(new BucketReader(store), id, head, head.startOffset(), head.endOffset())
-                .map(batches -> new PinnedPrefix(
-                        batches,
-                        new PinnedRange(
-                                        pin,
-                                        head.startOffset(),
-                                        batches.range().endOffset(),
-                                        batches.range().sizeInBytes())
-                                .header(),
-                        () -> points.pinHeads(pin, bucket, Map.of(id, head))));
-    }
 
-    /** A repeated attempt, and another replica, arrive at the same name. */
-    private static String pinName(String kind, Object... identity) {
-        return Points.keptPinName(
-                kind + "-" + UUID.nameUUIDFromBytes(Arrays.toString(identity).getBytes(StandardCharsets.UTF_8)));
-    }
 
+
+
+    /** The name that releases up to 0.10.0 have given to a handover's pin. */
     private static String pinName(TailId key, Span span) {
-        return pinName("handover", key.topicId(), key.partition(), key.id(), span.from(), span.to());
+        String identity = List.of(key.topicId(), key.partition(), key.id(), span.from(), span.to()).toString();
+        return Points.keptPinName("handover-" + UUID.nameUUIDFromBytes(identity.getBytes(StandardCharsets.UTF_8)));
     }
 
-    /** Pins all that is offloaded of a handover's range, because links to the local part would leave the copy-back no space. */
-    CompletableFuture<PinnedRange> retain(Partition replica, TailId key, Span gap) {
-        return call(handovers, () -> {
-            BucketState bucket = images.get().bucket();
-            BucketHead head = chunksOf(bucket, replica, gap.from(), gap.to())
-                    .orElseThrow(() -> new IOException("the log of " + replica + " is changing"));
-            // An emptied bucket would accept the pin.
-            BucketReader reader = new BucketReader(store);
-            reader.pieces(idOf(replica), ChunkPrefixes.chunkAt(reader, idOf(replica), head, head.endOffset() - 1));
-            String pin = pinName(key, new Span(gap.from(), head.endOffset()));
-            points.pinHeads(pin, bucket, Map.of(idOf(replica), head));
-            return new PinnedRange(
-                    pin,
-                    new PinnedLog(store, pin).startOffset(),
-                    head.endOffset(),
-                    head.chunks().sizeInBytes());
-        });
-    }
+
 
     /** The buffer is empty if no batch of the span ends at or above the offset. */
     CompletableFuture<ByteBuffer> read(TailId key, Span span, long offset) {
@@ -199,9 +189,7 @@ public final class OffloadedRanges implements AutoCloseable {
                         }
                         return work.call();
                     } catch (IOException e) {
-                        throw new Refused(
-                                Errors.KAFKA_STORAGE_ERROR.code(),
-                                "the offloaded records cannot be kept or read in the bucket: " + e.getMessage());
+                        throw unavailable(e);
                     }
                 },
                 threads));

@@ -1,4 +1,4 @@
-package io.kagami.broker.mirror.retain;
+package io.kagami.broker.mirror.kept;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -30,7 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Serves this node's salvage files and their pins on the thread {@code saved-ranges}, which never waits for the bucket or another node. */
-public final class NodeSavedRanges implements SavedRangeCalls, AutoCloseable {
+final class NodeSavedRanges implements SavedRangeCalls, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeSavedRanges.class);
     private static final long CLOSE_MS = 5_000;
 
@@ -41,14 +41,14 @@ public final class NodeSavedRanges implements SavedRangeCalls, AutoCloseable {
     private final int nodeId;
     private final ClusterSavedRanges cluster;
     private final SalvageInventory files;
-    private final Optional<OffloadedRanges> offloaded;
+    private final KeptStore store;
     private final ExecutorService thread = Platform.current().newPool("saved-ranges", 1);
 
-    public NodeSavedRanges(ShardContext node, SalvageInventory files, Optional<OffloadedRanges> offloaded) {
+    NodeSavedRanges(ShardContext node, SalvageInventory files, KeptStore store) {
         this.nodeId = node.cluster().nodeId();
-        this.cluster = new ClusterSavedRanges(node.cluster(), node.calls());
+        this.cluster = new ClusterSavedRanges(node, store);
         this.files = files;
-        this.offloaded = offloaded;
+        this.store = store;
     }
 
     @Override
@@ -94,7 +94,7 @@ public final class NodeSavedRanges implements SavedRangeCalls, AutoCloseable {
                             Errors.RESOURCE_NOT_FOUND.code(), "node " + nodeId + " has no salvage file " + path));
             PinnedRange pinned = pinOf(range.file()).orElse(null);
             if (pinned != null && offset < pinned.toOffset()) {
-                return bucket(range)
+                return store.bucket()
                         .read(pinned, offset)
                         .thenCompose(batches ->
                                 batches.hasRemaining() ? completedFuture(batches) : read(path, pinned.toOffset()));
@@ -104,10 +104,25 @@ public final class NodeSavedRanges implements SavedRangeCalls, AutoCloseable {
         });
     }
 
-    private OffloadedRanges bucket(SavedRange range) {
-        return offloaded.orElseThrow(() -> new Refused(
-                Errors.KAFKA_STORAGE_ERROR.code(),
-                "records of " + range.file() + " are in the bucket, but node " + nodeId + " has no bucket.url"));
+    SavedRange.Reason reasonOf(Located file) {
+        return parse(file).reason();
+    }
+
+    boolean hasBatches(Located file) {
+        return parse(file).hasBatches();
+    }
+
+    private static SavedRange parse(Located file) {
+        return SavedRange.parse(Platform.current().path(file.path())).orElseThrow();
+    }
+
+    CompletionStage<Optional<PinnedRange>> pinOf(Located file) {
+        return call(() -> completedFuture(pinOf(parse(file).file())));
+    }
+
+    /** Deletes a file whose records, and whose pin, a kept range has taken over. */
+    CompletionStage<Void> forget(Located file) {
+        return delete(parse(file));
     }
 
     @Override
@@ -136,9 +151,8 @@ public final class NodeSavedRanges implements SavedRangeCalls, AutoCloseable {
 
     private CompletionStage<Boolean> releaseIfUnused(SavedRange range, String pin) {
         return cluster.isNamedElsewhere(pin, range.log(), range.file().toString())
-                .thenCompose(named -> named
-                        ? completedFuture(false)
-                        : bucket(range).release(pin).thenApply(released -> true));
+                .thenCompose(named -> named || store.all().stream().anyMatch(kept -> kept.pinned().filter(pinned -> pinned.pin().equals(pin)).isPresent()) ? completedFuture(false)
+                        : store.bucket().release(pin).thenApply(released -> true));
     }
 
     private CompletionStage<Void> delete(SavedRange range) {

@@ -1,0 +1,66 @@
+package io.kagami.mirror.undo.coordinator;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.ports.KeptRange;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.undo.core.LogRewrite;
+import io.kagami.mirror.undo.core.UndoPlan;
+import io.kagami.protocol.ledger.Salvaged;
+import io.kagami.protocol.records.KeptId;
+import io.kagami.protocol.status.KeptItem.Cause;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** After an undo's handover, acknowledges its mistakes and ends the ranges whose records the source has again. It can be repeated. Used on the mirror's loop only. */
+record ReturnedRecords(MirrorContext mirror, String topic, UndoPlan plan) {
+    private static final Logger LOG = LoggerFactory.getLogger(ReturnedRecords.class);
+
+    private static final int AT_ONCE = 64;
+
+    CompletableFuture<?> settle() {
+        return mirror.flow()
+                .on(mirror.ledger().acknowledge(mirror.name(), plan::settles))
+                .thenCompose(acknowledged -> mirror.flow().each(plan.files(), AT_ONCE, this::remove))
+                .thenCompose(removed -> mirror.flow()
+                        .each(
+                                plan.rewrites().keySet().stream()
+                                        .flatMap(partition -> mirror
+                                                .saved()
+                                                .keptOf(new MirrorPartition(mirror.name(), topic, plan.topicId(), partition))
+                                                .stream())
+                                        .filter(range -> range.cause().isPurge())
+                                        .toList(),
+                                AT_ONCE,
+                                this::settleByPoint));
+    }
+
+    private CompletionStage<Void> remove(LogRewrite.SavedFile file) {
+        return (file.node() == Salvaged.ALL_REPLICAS
+                        ? mirror.saved().end(KeptId.parse(file.path()).orElseThrow())
+                        : mirror.saved().remove(file.node(), file.path()))
+                .exceptionally(failure -> {
+                    LOG.atWarn()
+                            .addKeyValue("records", file.path())
+                            .addKeyValue("reason", Texts.reason(failure))
+                            .log("Records that an undo has restored stay in the list of kept records");
+                    return null;
+                });
+    }
+
+    /** Purged records from after the point are among those that the undo has removed, so no later undo may return them. */
+    private CompletionStage<Void> settleByPoint(KeptRange range) {
+        LogRewrite.Rewind point = plan.rewrites().get(range.origin().partition()).rewind();
+        if (point == null || range.begunAtMs() > point.beganAtMs() || range.toOffset() <= point.startOffset()) {
+            return completedFuture(null);
+        }
+        boolean returned = point.topicId().equals(plan.topicId())
+                && point.startOffset() <= range.fromOffset()
+                && range.toOffset() <= point.endOffset();
+        return returned ? mirror.saved().end(range.id()) : mirror.saved().relabel(range.id(), Cause.UNDONE);
+    }
+}
