@@ -215,17 +215,7 @@ class EvictionTest {
                 .isEqualTo(log.view().localSizeInBytes());
     }
 
-    @Test
-    void aHandoverDoesNotClaimToRetainEvictedRecords() throws IOException {
-        log.evictBelow(4);
-        RetainedSegments files = new RetainedSegments(new FileDisk(), () -> List.of(root), directory);
-        TailId key = new TailId(ID, 0, 1);
-        assertNotLocal(() -> files.retain(key, NAME.topic(), 0, 8, false));
-        assertNotLocal(() -> files.retain(key, NAME.topic(), 3, 8, true));
-        assertThat(files.keys()).isEmpty();
-        files.retain(key, NAME.topic(), 4, 8, false);
-        assertThat(files.read(key, 5)).isEqualTo(batchAt(5));
-    }
+
 
     @Test
     void theActiveAndSuspectSegmentsStay() {

@@ -1,5 +1,6 @@
 package io.kagami.mirror;
 
+import io.kagami.mirror.ports.SavedRanges;
 import static io.kagami.mirror.Ports.port;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -79,6 +80,7 @@ public final class MirrorFixture {
     public final Set<Feature> missingFeatures = new HashSet<>();
     public final Map<String, Function<Object[], Object>> cluster = new HashMap<>();
     public final Map<String, Function<Object[], Object>> local = new HashMap<>();
+ public final Map<String, Function<Object[], Object>> saved = new HashMap<>();
     public final Map<String, Function<Object[], Object>> journal = new HashMap<>();
     public final Map<String, Function<Object[], Object>> ledger = new HashMap<>();
     public final Map<String, Function<Object[], Object>> groups = new HashMap<>();
@@ -144,7 +146,7 @@ public final class MirrorFixture {
                 null,
                 port(FailoverStore.class, failovers),
                 port(InternalRecords.class, internalRecords),
-                null,
+ port(SavedRanges.class, saved),
                 null);
         mirror = new LeaderContext(
                 "m",

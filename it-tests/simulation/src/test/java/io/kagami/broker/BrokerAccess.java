@@ -5,7 +5,7 @@ import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.ReplicationChange.IsrChange;
 import io.kagami.broker.mirror.BrokerMirrors;
-import io.kagami.broker.mirror.kept.ClusterSavedRanges;
+import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.broker.network.check.NodeFinding;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionTable;
@@ -57,7 +57,7 @@ public final class BrokerAccess {
     }
 
     public static SavedRanges savedRanges(Broker broker) {
-        return new ClusterSavedRanges(broker.cluster(), ((BrokerMirrors) field(broker, "runningMirrors")).calls());
+        return ((BrokerPorts) field(field(field(broker, "runningMirrors"), "engine"), "ports")).saved();
     }
 
     /** What a check and the health route report of the node's share groups. */

@@ -1,5 +1,9 @@
 package io.kagami.broker.metadata.core;
 
+import io.kagami.protocol.status.KeptItem;
+import io.kagami.protocol.records.PinnedRange;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.ports.KeptRange;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -63,7 +67,8 @@ class RecordBytesTest {
         replication();
         pushes();
         bucket();
-    }
+ keptRanges();
+ }
 
     static Set<String> names() {
         return SAMPLES.keySet();
@@ -270,6 +275,22 @@ class RecordBytesTest {
         add(new BucketRecord.OnlyCopyEnded(1));
         add(new BucketRecord.OffloadEnded(1, List.of(new PartitionId(new Uuid(2, 3), 4))));
         add(new BucketRecord.RoundEnded(1, BucketState.Outcome.PARTIAL, 2, List.of(NOTICE)));
+    }
+
+    private static void keptRanges() {
+        KeptRange range = new KeptRange(
+                "0123456789ab",
+                new MirrorPartition("m", "t", A, 1),
+                new KeptRange.Purpose(KeptItem.Cause.PURGED, 2, 3, 4),
+                5,
+                6,
+                17,
+                false,
+                Optional.of(new PinnedRange("kept-1", 6, 8, 9)),
+                new KeptRange.Tally(10, 11, 12));
+        add(new KeptRangesChanged(List.of(
+                new KeptRangesChanged.Replacement(range, range.from(7)),
+                new KeptRangesChanged.Replacement(range, Optional.empty()))));
     }
 
     private static void pushes() {

@@ -51,7 +51,7 @@ class LocalBrokerTest {
     private LogDirectory logs;
     private PartitionLoops loops;
     private PartitionTable partitions;
-    private SalvageLoop salvage;
+    
     /** Runs when the partitions have applied a metadata change that is not published yet. */
     private volatile Runnable beforePublishing = () -> {};
 
@@ -66,7 +66,7 @@ class LocalBrokerTest {
         });
         partitions = new PartitionTable(
                 logs, loops, (topic, overrides) -> LogOptions.DEFAULT, Map::of, TestNodes.UNREGISTERED);
-        salvage = new SalvageLoop(partitions, Optional.empty());
+        
         cluster.prepare((before, after) -> {
             partitions.follow(before, after);
             beforePublishing.run();
@@ -79,7 +79,7 @@ class LocalBrokerTest {
 
     @AfterEach
     void close() {
-        salvage.close();
+        
         partitions.close();
         loops.close();
         logs.close();
@@ -96,7 +96,7 @@ class LocalBrokerTest {
 
     private LocalBroker broker() {
         return new LocalBroker(
-                cluster, partitions, salvage, new MirrorChanges(cluster, InstantSource.system(), Runnable::run));
+                cluster, partitions, null, new MirrorChanges(cluster, InstantSource.system(), Runnable::run));
     }
 
     private CompletionStage<?> release() {

@@ -36,8 +36,7 @@ import org.apache.kafka.common.record.internal.ControlRecordType;
  * is writable.
  *
  * <p>Only the topics that one command has stopped are compared with each other, and with those that the mirror had yet
- * to discover. The cut's age is not checked after clock jumps or for topics that are behind. Salvage files are not read
- * in seeds that replace or corrupt disks.
+ * to discover. The cut's age is not checked after clock jumps or for topics that are behind. 
  */
 public final class CutAudit {
     /** The cut's age is rounded, and passes from node to node. */
@@ -61,8 +60,7 @@ public final class CutAudit {
     private final Map<String, Boolean> mirrored = new HashMap<>();
     private final Set<Fact> facts = new TreeSet<>();
 
-    /** A salvage file is on one disk only, so it is not read if a fault may replace or damage that disk. */
-    private final boolean losesFiles;
+
 
     /** A new coordinator has only its wall clock to tell the cut's age. */
     private final boolean clocksJump;
@@ -165,7 +163,7 @@ public final class CutAudit {
 
     /** @param faults those that may hit the destination */
     public CutAudit(MirrorWorld world, Pipelines pipelines, Set<Fault> faults) {
-        this.losesFiles = !Collections.disjoint(faults, Set.of(Fault.EMPTY_DISK, Fault.OLDER_DATA, Fault.CORRUPTION));
+        
         this.clocksJump = faults.contains(Fault.CLOCK_JUMP);
         this.world = world;
         this.pipelines = pipelines;
@@ -472,8 +470,7 @@ public final class CutAudit {
         if (entry.salvaged() == null || entry.firstOffset() > batch.base() || entry.lastOffset() < batch.next() - 1) {
             return false;
         }
-        return losesFiles
-                || world.world.salvaged(entry).stream()
+        return world.world.salvaged(entry).stream()
                         .anyMatch(saved -> saved.baseOffset() == batch.base()
                                 && saved.checksum() == batch.header().checksum());
     }

@@ -35,15 +35,13 @@ import org.apache.kafka.common.utils.Utils;
  * The reasons follow from what the source and the operator have done, and use none of the product's rules.
  *
  * <p>A wrong config that is reverted before Kagami shows a hold looks like DeleteRecords, so what it has deleted below
- * the group's offset counts as a purge. A config that was accepted once stays accepted. Salvage files are not read in
- * seeds that replace or corrupt disks.
+ * the group's offset counts as a purge. A config that was accepted once stays accepted. 
  */
 final class LastCopyAudit {
     private static final int FETCH_BYTES = 1 << 20;
     private static final int LEDGER_SECONDS = 30;
 
-    /** A salvage file is on one disk only, so it is not read in seeds with these faults. */
-    private static final Set<Fault> LOSE_FILES = Set.of(Fault.EMPTY_DISK, Fault.OLDER_DATA, Fault.CORRUPTION);
+
 
     /** What has become of a record or a topic. */
     enum Fate {
@@ -363,7 +361,7 @@ final class LastCopyAudit {
         return notInLedger(List.copyOf(missed.keySet()));
     }
 
-    /** An entry counts for the records in its salvage file, or for those whose bytes were damaged. */
+    /** An entry counts for the records that it has kept, or for those whose bytes were damaged. */
     private List<Row> notInLedger(List<Row> rows) {
         List<Row> rest = new ArrayList<>(rows);
         for (LedgerEntry entry : ledger()) {
@@ -371,20 +369,14 @@ final class LastCopyAudit {
                 rest.removeIf(row -> damaged.contains(row)
                         && entry.firstOffset() <= row.offset()
                         && row.offset() <= entry.lastOffset());
-            } else if (entry.salvaged() != null && keepsFiles()) {
-                rest.removeAll(rows(world.simulated.salvaged(entry)));
             } else if (entry.salvaged() != null) {
-                // The file of a retention gap has the records before the gap.
-                long first = entry.kind() == LedgerEntry.Kind.RETENTION_GAP ? 0 : entry.firstOffset();
-                rest.removeIf(row -> first <= row.offset() && row.offset() <= entry.lastOffset());
+                rest.removeAll(rows(world.simulated.salvaged(entry)));
             }
         }
         return rest;
     }
 
-    private boolean keepsFiles() {
-        return world.mix.nodes() == 1 || Collections.disjoint(world.mix.faults(), LOSE_FILES);
-    }
+
 
     /** Retention is no longer recognizable under other configs or by a slow clock, and a purge is not without the group's offset or after a change of the policy. */
     private void checkAlarms() {

@@ -392,17 +392,5 @@ class AcceptTest extends KeptScenarios {
         });
     }
 
-    @Test
-    void aLostSalvageFileIsListedUntilItIsAccepted() {
-        simulate(1, () -> {
-            deleteUnread("t1", 4);
-            var file = world.ledger().get(0).salvaged();
-            Node node = world.world.node(file.broker());
-            assertThatCode(() -> Files.delete(node.machine().files().getPath(file.path())))
-                    .doesNotThrowAnyException();
 
-            assertThat(assertKept("t1", Cause.FILE_LOST, 0).undoable()).isFalse();
-            acceptAll();
-        });
-    }
 }

@@ -192,21 +192,13 @@ final class PushWorld extends TargetWorld {
         source.produce(log(partition));
     }
 
-    /** The records in the salvage files that the ledger names. */
+    /** The kept records that the ledger names. */
     Map<Long, SimpleRecord> salvaged(int partition) {
         mirror.auditor.audit();
         Map<Long, SimpleRecord> records = new TreeMap<>();
         for (LedgerEntry entry : mirror.ledger()) {
             if (entry.kind() == LedgerEntry.Kind.TARGET_SALVAGED && entry.partition() == partition) {
-                try (SimFileSystem files =
-                        simulated.node(entry.salvaged().broker()).machine().files()) {
-                    MemoryRecords.readableRecords(ByteBuffer.wrap(Files.readAllBytes(
-                                    files.getPath(entry.salvaged().path()))))
-                            .records()
-                            .forEach(record -> records.put(record.offset(), new SimpleRecord(record)));
-                } catch (IOException e) {
-                    throw new UncheckedIOException(e);
-                }
+                simulated.salvaged(entry).forEach(batch -> batch.forEach(record -> records.put(record.offset(), new SimpleRecord(record))));
             }
         }
         return records;

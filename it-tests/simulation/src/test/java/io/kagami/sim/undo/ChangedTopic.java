@@ -1,5 +1,6 @@
 package io.kagami.sim.undo;
 
+import io.kagami.sim.world.KeptCopies;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.sync.offsets.core.GroupPosition;
 import io.kagami.sim.client.ReadCommitted;
@@ -189,7 +190,7 @@ final class ChangedTopic {
                 .toList();
     }
 
-    /** What a consumer gets from Kagami, and the contents of the topic's salvage files. The cluster must be healthy. */
+    /** What a consumer gets from Kagami, and the topic's kept ranges. The cluster must be healthy. */
     List<Row> onKagami() {
         Applications clients = world.applications;
         List<Row> rows = new ArrayList<>();
@@ -206,10 +207,8 @@ final class ChangedTopic {
                                     clients.records.offset(
                                             partition, Records.LATEST, IsolationLevel.READ_COMMITTED)))));
         }
-        world.mirror.ledger().stream()
-                .filter(entry -> entry.topic().equals(name) && entry.salvaged() != null)
-                .forEach(entry ->
-                        rows.addAll(rows(entry.partition(), ReadCommitted.visible(world.simulated.salvaged(entry)))));
+        KeptCopies kept = world.simulated.kept();
+        kept.rangesOf(name).forEach(range -> rows.addAll(rows(range.origin().partition(), ReadCommitted.visible(kept.of(range)))));
         return rows;
     }
 

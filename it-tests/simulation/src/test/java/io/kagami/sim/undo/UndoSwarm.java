@@ -50,8 +50,7 @@ final class UndoSwarm {
     private static final int TICK_MS = 250;
     private static final int STORM_MS_MAX = 25_000;
     private static final List<Mistake> REMOVALS = List.copyOf(EnumSet.complementOf(EnumSet.of(Mistake.BAD_RECORDS)));
-    /** A salvage file is on one disk only. */
-    private static final Set<Fault> LOSE_FILES = Set.of(Fault.EMPTY_DISK, Fault.OLDER_DATA);
+
 
     /** What the default seeds must reach. */
     enum Reached {
@@ -69,7 +68,7 @@ final class UndoSwarm {
     private final Random random;
     private final Consumer<Reached> reached;
     private final Faults faults;
-    private final boolean keepsFiles;
+
     private final boolean expires;
     private final List<ChangedTopic> topics = new ArrayList<>();
     private final Map<String, Incident> incidents = new TreeMap<>();
@@ -93,7 +92,7 @@ final class UndoSwarm {
         this.mirror = world.mirror;
         this.reached = reached;
         this.faults = new Faults(simulated, kinds);
-        this.keepsFiles = Collections.disjoint(kinds, LOSE_FILES);
+        
     }
 
     /** Returns the hash of the run. */
@@ -218,10 +217,8 @@ final class UndoSwarm {
     private void mistake(Incident incident) {
         Mistake mistake = REMOVALS.get(random.nextInt(REMOVALS.size()));
         // Kagami applies a policy that removes nothing from its log, which may be empty after a DeleteRecords.
-        boolean judged = mistake == Mistake.POLICY
-                ? !incident.mistakes.contains(Mistake.DELETE_RECORDS)
-                : keepsFiles || mistake != Mistake.DELETE_RECORDS;
-        if (judged && incident.topic.make(mistake)) {
+        boolean judged = mistake != Mistake.POLICY || !incident.mistakes.contains(Mistake.DELETE_RECORDS);
+if (judged && incident.topic.make(mistake)) {
             note(incident.topic.name + " gets " + mistake);
             incident.mistakes.add(mistake);
             mirror.run(random.nextInt(8_000));

@@ -36,6 +36,9 @@ public final class World {
     public static final long FLOOR_BYTES = 512 << 10;
     public static final String SELECTOR = "replica.selector.class";
 
+ private final KeptCopies kept = new KeptCopies(this, () -> this.objects);
+
+
     private static final long START_MS = 60_000;
 
     /** Sizes that keep a node small; everything else has its default. */
@@ -123,27 +126,13 @@ public final class World {
         this.archive = new BucketReader(objects);
     }
 
-    /** The batches of the entry's salvage file, with those that it has left in the bucket. Empty if the file is gone. */
+    public KeptCopies kept() {
+        return kept;
+    }
+
+    /** See {@link KeptCopies#of(LedgerEntry)}. */
     public List<RecordBatch> salvaged(LedgerEntry entry) {
-        Path file = node(entry.salvaged().broker())
-                .machine()
-                .files()
-                .getPath(entry.salvaged().path());
-        ByteBuffer bytes = ByteBuffer.wrap(Files.exists(file) ? NodeFiles.read(file) : new byte[0]);
-        List<RecordBatch> batches = new ArrayList<>();
-        Consumer<ByteBuffer> sink =
-                read -> MemoryRecords.readableRecords(read.slice()).batches().forEach(batches::add);
-        PinnedRange.parse(bytes).ifPresent(range -> {
-            try {
-                new PinnedLog(objects, range.pin()).forEach(range.fromOffset(), range.toOffset(), sink);
-            } catch (IOException e) {
-                throw new Violation(Invariant.BUCKET_OBJECTS, range + " cannot be read", e);
-            }
-            bytes.position(range.header().remaining());
-        });
-        sink.accept(bytes);
-        batches.forEach(RecordBatch::ensureValid);
-        return batches;
+        return kept.of(entry);
     }
 
     public Evicted evicted(Node node, Partition replica) {
