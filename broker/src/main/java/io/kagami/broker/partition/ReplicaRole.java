@@ -192,8 +192,9 @@ public final class ReplicaRole {
     /** On the loop. The view is null while the log is offline. */
     void endSeeding(LogView view) {
         seeding = false;
-        if (view != null) {
-            replaced(view);
+        synchronized (this) {
+            // The followers' time to catch up begins only now.
+            state = null;
         }
         follow(image, minIsr, view);
         announceChange();

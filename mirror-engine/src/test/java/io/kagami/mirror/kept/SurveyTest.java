@@ -11,7 +11,7 @@ class SurveyTest {
     @Test
     void aTopicWithoutALeaderLeavesTheListOfAnotherComplete() {
         Survey.Result found =
-                new Survey.Result(null, Map.of(), null, List.of(), List.of("clicks"), SavedItems.Entries.NONE);
+                new Survey.Result(null, new SavedItems.Listing(Map.of(), List.of(), SavedItems.Entries.NONE), null, List.of("clicks"));
 
         assertThat(found.gaps("orders"::equals)).isEmpty();
         assertThat(found.gaps("clicks"::equals)).singleElement().matches(gap -> gap.is(StatusCode.KEPT_INCOMPLETE));

@@ -1,5 +1,8 @@
 package io.kagami.broker.mirror.kept;
 
+import java.util.stream.Stream;
+import java.util.stream.Collectors;
+import java.util.Set;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.protocol.platform.Platform;
 import static java.util.concurrent.CompletableFuture.completedFuture;
@@ -53,6 +56,9 @@ record RangeWriter(
     private static final int GROWTH_DIVISOR = 7;
 
     private static final long GROWTH_MS_MIN = 60_000;
+
+    /** Their pieces need not touch, because a tail has no aborted batches, and a purge can overtake the mirror. */
+    private static final Set<Cause> SPARSE = Set.of(Cause.TAIL, Cause.PURGED, Cause.BEFORE_GAP);
 
     /** The offsets [fromOffset, toOffset) of a partition. */
     record Request(MirrorPartition origin, Purpose purpose, long fromOffset, long toOffset) {}
@@ -172,15 +178,18 @@ record RangeWriter(
 
     /** It blocks. */
     private Optional<KeptRange> continued(Request request, Batches batches, boolean large) {
-        return store.of(request.origin()).stream()
-                // After a crash, a purge is reviewed again, and its groups may have reset their offsets since.
-                .filter(range -> (range.cause() == request.purpose().cause()
-                                || (request.purpose().cause() == Cause.PURGED && range.cause().isPurge() && request.toOffset() <= range.toOffset()))
-                        && range.purpose().owner() == request.purpose().owner()
-                        && range.fromOffset() <= request.fromOffset()
-                        // A tail has no aborted batches, so its pieces need not touch.
-                        && (request.fromOffset() <= range.toOffset() || range.cause() == Cause.TAIL)
-                        && (request.toOffset() <= range.toOffset() || mayGrow(range, large)))
+        Map<Boolean, List<KeptRange>> covering = store.of(request.origin()).stream()
+                .filter(range -> range.purpose().owner() == request.purpose().owner() && range.fromOffset() <= request.fromOffset())
+                .collect(Collectors.partitioningBy(range -> request.toOffset() <= range.toOffset()));
+        Cause cause = request.purpose().cause();
+        return Stream.concat(
+                        // After a crash, a purge is reviewed again, and its groups may have reset their offsets since.
+                        covering.get(true).stream()
+                                .filter(range -> range.cause() == cause || (cause == Cause.PURGED && range.cause().isPurge())),
+                        covering.get(false).stream()
+                                .filter(range -> range.cause() == cause
+                                        && (request.fromOffset() <= range.toOffset() || SPARSE.contains(cause))
+                                        && mayGrow(range, large)))
                 .filter(range -> agrees(range, request, batches))
                 .findFirst();
     }
@@ -202,9 +211,10 @@ record RangeWriter(
     private boolean agrees(KeptRange range, Request request, Batches batches) {
         String name = range.name();
         End end = store.atLeader(name, leader -> leader.end(name)).join();
+        long comparedEnd = request.toOffset() <= range.toOffset() ? batches.copiedOffset() : Long.MAX_VALUE;
         long offset = Math.max(
                 Math.max(request.fromOffset(), range.logFromOffset()),
-                Math.min(end.endOffset(), batches.logEndOffset()) - 1);
+                Math.min(comparedEnd, Math.min(end.endOffset(), batches.logEndOffset())) - 1);
         Deque<BatchView> kept = new ArrayDeque<>();
         for (ByteBuffer chunk; (chunk = batches.read(offset)).hasRemaining(); ) {
             for (BatchView batch : RecordBatches.of(chunk)) {
@@ -222,6 +232,9 @@ record RangeWriter(
                     return false;
                 }
                 offset = batch.lastOffset() + 1;
+                if (offset >= comparedEnd) {
+                    return true;
+                }
             }
         }
         return true;

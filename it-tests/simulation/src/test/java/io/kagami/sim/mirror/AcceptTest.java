@@ -219,7 +219,8 @@ class AcceptTest extends KeptScenarios {
             world.awaitEqual();
             SourceLog old = onSource("t1");
             old.trim(2);
-            world.awaitEqual();
+ world.awaitEqual();
+ ok(world.operator.accept("t1"));
             world.source.create("t1", 1, Uuid.ZERO_UUID);
             onSource("t1").epochStarts.clear();
             onSource("t1").lead(old.leader, old.epoch - onSource("t1").epoch);

@@ -1,5 +1,8 @@
 package io.kagami.sim.undo;
 
+import io.kagami.sim.mirror.Operator;
+import io.kagami.protocol.PrivateApi;
+import org.junit.jupiter.params.provider.ValueSource;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 import static io.kagami.sim.mirror.TargetWorld.codes;
@@ -23,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The undo of a DeleteRecords that the salvage files or the point cover only in part. */
+/** The undo of a DeleteRecords that the kept ranges or the point cover only in part. */
 class UndoDeleteRecordsTest {
     private static long point(UndoWorld world) {
         world.mirror.run(SYNCS_MS);
@@ -42,7 +45,7 @@ class UndoDeleteRecordsTest {
     }
 
     @Test
-    void aGroupThatThePointLacksSkipsNothingAndTheSalvageFileGoes() {
+    void aGroupThatThePointLacksSkipsNothingAndTheRangeGoes() {
         UndoWorld.withBackup(1, world -> {
             world.source.create(TOPIC, 1);
             world.write(0, 20);
@@ -61,7 +64,7 @@ class UndoDeleteRecordsTest {
     }
 
     @Test
-    void aSalvageFileWithBadRecordsIsKeptAndDoesNotReturnLater() {
+    void aRangeWithBadRecordsIsKeptAndDoesNotReturnLater() {
         UndoWorld.withBackup(1, world -> {
             world.mirrorTopic(Map.of());
             long timeMs = point(world);
@@ -74,8 +77,12 @@ class UndoDeleteRecordsTest {
             world.requireStandby();
             assertThat(world.mirror.operator.kept(TOPIC).items()).isNotEmpty().noneMatch(KeptItem::undoable);
             world.source.groups.commit(GROUP, TOPIC, 0, world.log(0).end, -1);
+            Snapshot before = world.snapshot();
             deleteRecords(world, 0);
-            assertThat(refusal(world.undo())).containsExactly(StatusCode.UNDO_NOTHING);
+
+            ok(world.undo());
+            assertThat(world.snapshot()).isEqualTo(before);
+            assertThat(world.keptCauses()).containsExactly("UNDONE");
         });
     }
 
@@ -156,12 +163,13 @@ class UndoDeleteRecordsTest {
     }
 
     @Test
-    void thePreviewNamesThePartitionsWithoutASalvageFile() {
+    void thePreviewNamesThePartitionsWhosePurgeWasAccepted() {
         UndoWorld.simulate(1, world -> {
             world.mirrorTopic(Map.of());
             world.source.groups.commit(GROUP, TOPIC, 1, world.log(1).end, -1);
-            deleteRecords(world, 0);
             deleteRecords(world, 1);
+ ok(world.mirror.operator.accept(TOPIC));
+ deleteRecords(world, 0);
 
             MirrorResponse preview = ok(world.undo(null, Permit.DRY_RUN));
 
@@ -169,4 +177,26 @@ class UndoDeleteRecordsTest {
             assertThat(codes(preview)).doesNotContain(StatusCode.PUSH_ADVANCES);
         });
     }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aPurgeOfReadRecordsReturnsOnlyIfItsTopicIsNamed(boolean named) {
+        UndoWorld.simulate(3, world -> {
+            world.mirrorTopic(Map.of());
+            world.source.groups.commit(GROUP, TOPIC, 0, world.log(0).end, -1);
+            world.mirror.run(SYNCS_MS);
+            Snapshot before = world.snapshot();
+            deleteRecords(world, 0);
+            assertThat(world.keptCauses()).containsExactly("PURGED");
+            assertThat(world.mirror.ledger()).isEmpty();
+
+            MirrorResponse response = world.mirror.operator.command(
+                    PrivateApi.UNDO_MIRROR_TOPICS, world.request(named ? TOPIC : "all", null));
+
+            assertThat(Operator.errorOf(response) == 0).isEqualTo(named);
+            assertThat(world.snapshot().equals(before)).isEqualTo(named);
+            assertThat(world.keptCauses().isEmpty()).isEqualTo(named);
+        });
+    }
+
 }

@@ -102,4 +102,14 @@ public final class NodeFiles {
         }
         return batches;
     }
+
+    /** The number of the file's hard links. */
+    public static int names(Path file) {
+        try {
+            return (int) Files.getAttribute(file, "unix:nlink");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
 }

@@ -1,5 +1,6 @@
 package io.kagami.sim.world;
 
+import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.BrokerAccess;
 import io.kagami.broker.metadata.core.BucketHead;
 import io.kagami.broker.metadata.core.ClusterImage;
@@ -103,7 +104,7 @@ final class StepAudit {
         if (head.isOffloaded() && highWatermark <= head.offloadedEnd()) {
             return;
         }
-        boolean risen = before != null && before.highWatermark() < highWatermark;
+        boolean risen = before != null && before.highWatermark() < highWatermark && !isStartOfRange(leader.id(), highWatermark);
         if (risen && before.leaderEpoch() == image.leaderEpoch()) {
             checkAcknowledged(state, leader);
         }
@@ -137,6 +138,19 @@ final class StepAudit {
         return image.mirroring().readOnly()
                 && replica.view().compactedTo() > replica.view().startOffset()
                 && replica.view().compactedTo() >= replica.view().endOffset();
+    }
+
+    /** The log of a kept range begins at its first linked segment, which commits nothing. */
+    private boolean isStartOfRange(PartitionId id, long highWatermark) {
+        return running()
+                .filter(Node::ready)
+                .flatMap(node -> node.partitions()
+                        .image()
+                        .topic(id.topicId())
+                        .filter(topic -> OwnTopics.isKept(topic.name()))
+                        .flatMap(topic -> node.partitions().replica(topic.name(), 0)))
+                .filter(replica -> replica.view().startOffset() == highWatermark)
+                .isPresent();
     }
 
     /** The high watermark has just risen. */

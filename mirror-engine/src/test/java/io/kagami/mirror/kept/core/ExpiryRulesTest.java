@@ -188,7 +188,7 @@ class ExpiryRulesTest {
         "UNREAD_DELETED, false, true"
     })
     void anUnappendedTailAndDamageNeverExpire(LedgerEntry.Kind kind, boolean acknowledged, boolean expires) {
-        Cause cause = FileRules.causeOf(kind);
+        Cause cause = FileRules.causeOf(List.of(kind));
         Item file = item("orders", cause, 10).restrict(true, FileRules.mayExpire(cause, acknowledged), null);
         inventory = inventory(10, 1000, file);
         pass(1000);

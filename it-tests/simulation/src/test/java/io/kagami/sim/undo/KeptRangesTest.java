@@ -1,0 +1,329 @@
+package io.kagami.sim.undo;
+
+import io.kagami.mirror.core.Permit;
+import io.kagami.sim.world.NodeFiles;
+import io.kagami.sim.fault.Health;
+import io.kagami.sim.client.ReadCommitted;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import static io.kagami.sim.mirror.Operator.ok;
+import static io.kagami.sim.mirror.TargetWorld.TOPIC;
+import static io.kagami.sim.undo.UndoWorld.GROUP;
+import static io.kagami.sim.undo.UndoWorld.SYNCS_MS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.kagami.broker.bucket.format.PointKey;
+import io.kagami.broker.metadata.core.KeptLogs;
+import io.kagami.broker.metadata.core.OwnTopics;
+import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.ports.KeptRange;
+import io.kagami.protocol.MirrorMessages.ListKeptRecordsResponse;
+import io.kagami.protocol.status.KeptItem;
+import io.kagami.protocol.status.KeptItem.Cause;
+import io.kagami.sim.bucket.Recovered;
+import io.kagami.sim.bucket.SimBucket;
+import io.kagami.sim.world.KeptCopies;
+import io.kagami.sim.world.Node;
+import io.kagami.sim.world.World;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Whatever has put records into a kept range, they outlast any one disk, and the whole cluster if it has a backup. */
+class KeptRangesTest {
+    private static final long MINUTE_MS = 60_000;
+
+    private static void purge(UndoWorld world, long offset, long groupOffset) {
+        world.source.groups.commit(GROUP, TOPIC, 0, groupOffset, -1);
+        world.mirror.run(SYNCS_MS);
+        world.log(0).trim(offset);
+        world.mirror.await("the deletion", () -> world.mirror.log(TOPIC, 0).start() == offset);
+    }
+
+    /** Returns the records of partition 0 that only Kagami has afterwards. */
+    private static Map<Long, SimpleRecord> keep(UndoWorld world, Cause cause) {
+        Map<Long, SimpleRecord> before = world.onSource(0);
+        long end = world.log(0).end;
+        switch (cause) {
+            case PURGED, UNREAD_DELETED -> {
+                // This offset is inside a batch.
+                purge(world, end - 1, cause == Cause.PURGED ? end : 0);
+                before.remove(end - 1);
+                return before;
+            }
+            case UNDONE -> {
+                world.bucket.awaitPoint();
+                long timeMs = world.bucket.awaitPoint().timeMs();
+                world.mirror.run(3_000);
+                world.write(0, 6);
+                world.settle();
+                Map<Long, SimpleRecord> later = world.onSource(0).tailMap(end, true);
+                ok(world.undo(timeMs));
+                return later;
+            }
+            case DISCARDED -> {
+                ok(world.mirror.operator.stop(TOPIC));
+                world.applications.produce(TOPIC, 0);
+                Map<Long, SimpleRecord> written = world.onKagami(0).tailMap(end, true);
+                ok(world.mirror.operator.restore(TOPIC));
+                return written;
+            }
+            default -> {
+                loseDuringCopyBack(world);
+                return before;
+            }
+        }
+    }
+
+    /** The topic is deleted, undone, and deleted again before any record has been mirrored back. */
+    private static void loseDuringCopyBack(UndoWorld world) {
+        world.deleteOnSource();
+        world.mirror.run(SYNCS_MS);
+        world.simulated.onImage(image -> {
+            if (image.topics().get(TOPIC).partition(0).mirroring().copiesBack() && world.source.topics.containsKey(TOPIC)) {
+                world.source.logs(TOPIC).forEach(log -> {
+                    log.hidden = log.understated.isEmpty() ? log.end : log.hidden;
+                    log.understated.add(log.shown());
+                });
+            }
+        });
+        ok(world.undo());
+        world.mirror.run(3_000);
+        world.deleteOnSource();
+        world.mirror.run(SYNCS_MS);
+    }
+
+    private static Map<Long, SimpleRecord> on(UndoWorld world, Node node, Cause cause) {
+        KeptCopies kept = world.simulated.kept();
+        Map<Long, SimpleRecord> records = new TreeMap<>();
+        for (KeptRange range : kept.rangesOf(TOPIC)) {
+            if (range.cause() == cause && range.origin().partition() == 0) {
+                ReadCommitted.visible(kept.onNode(node, range).orElse(List.of())).stream()
+                        .filter(record -> range.fromOffset() <= record.offset() && record.offset() < range.toOffset())
+                        .forEach(record -> records.put(record.offset(), new SimpleRecord(record)));
+            }
+        }
+        return records;
+    }
+
+    private static long listed(UndoWorld world, Cause cause) {
+        List<KeptItem> rows = world.mirror.operator.kept(TOPIC).items().stream()
+                .filter(item -> item.cause() == cause)
+                .toList();
+        assertThat(rows).singleElement().matches(KeptItem::exact);
+        return rows.getFirst().records();
+    }
+
+    private static void loseDisk(UndoWorld world, Node node) {
+        world.mirror.kill(node, true);
+        node.data().wipe();
+        node.start();
+        Health.awaitRecovery(world.simulated);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PURGED", "UNREAD_DELETED", "UNDONE", "DISCARDED", "HANDOVER"})
+    void theyOutlastEachDiskAndTheCluster(Cause cause) {
+        UndoWorld.withBackup(3, world -> {
+            world.mirrorTopic(Map.of());
+            long other = cause == Cause.HANDOVER ? world.onSource(1).size() : 0;
+            Map<Long, SimpleRecord> expected = new TreeMap<>(keep(world, cause));
+            world.mirror.run(SYNCS_MS);
+            assertThat(expected).isNotEmpty();
+
+            for (Node node : world.simulated.nodes()) {
+                assertThat(listed(world, cause)).isEqualTo(expected.size() + other);
+                loseDisk(world, node);
+            }
+            world.simulated.nodes().forEach(node -> assertThat(on(world, node, cause)).isEqualTo(expected));
+
+            world.bucket.awaitPoint();
+            PointKey point = world.bucket.awaitPoint();
+            world.simulated.nodes().forEach(Node::kill);
+            Recovered copy = new Recovered(world.simulated, "copy", SimBucket.settings(2_000, 600_000)).open(point);
+            assertThat(on(world, copy.node, cause)).isEqualTo(expected);
+            world.mirror.operator.via(copy.node, () -> assertThat(listed(world, cause)).isEqualTo(expected.size() + other));
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PURGED", "UNREAD_DELETED", "HANDOVER"})
+    void anUndoReturnsThemAfterEachDiskWasLost(Cause cause) {
+        UndoWorld.simulate(3, world -> {
+            world.mirrorTopic(Map.of());
+            var before = world.snapshot().records();
+            keep(world, cause);
+            world.simulated.nodes().forEach(node -> loseDisk(world, node));
+
+            ok(world.undo());
+
+            assertThat(world.snapshot().records()).isEqualTo(before);
+            world.source.logs(TOPIC).forEach(log -> log.hidden = 0);
+            world.requireStandby();
+            assertThat(world.simulated.kept().ranges()).isEmpty();
+        });
+    }
+
+    @Test
+    void noListOfTopicsHasThemAndNoClientChangesThem() {
+        UndoWorld.simulate(1, world -> {
+            world.mirrorTopic(Map.of());
+            keep(world, Cause.PURGED);
+            String hidden = KeptLogs.topicOf(world.simulated.kept().ranges().getFirst().name());
+
+            assertThat(world.mirror.operator.cli("topics", "list", "--json").out()).contains(TOPIC).doesNotContain(hidden);
+            assertThat(world.mirror.operator.cli("topics", "delete", hidden, "--yes").exitCode()).isNotZero();
+            assertThat(world.simulated.kept().ranges()).hasSize(1);
+        });
+    }
+
+    @Test
+    void anAcceptEndsOnlyWhatItsPreviewHasListed() {
+        UndoWorld.simulate(1, world -> {
+            world.mirrorTopic(Map.of());
+            long end = world.log(0).end;
+            purge(world, end - 10, end);
+            ListKeptRecordsResponse preview = world.mirror.operator.kept(TOPIC);
+            purge(world, end - 4, end);
+            assertThat(world.simulated.kept().ranges()).hasSize(1);
+
+            ok(world.mirror.operator.accept(TOPIC, preview));
+
+            world.mirror.run(3_000);
+            assertThat(listed(world, Cause.PURGED)).isEqualTo(6);
+            assertThat(on(world, world.simulated.node(1), Cause.PURGED)).hasSize(6);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"retention.ms", "retention.bytes"})
+    void constantPurgesLeaveFewRangesAndRaiseNoAlert(String limit) {
+        UndoWorld.simulate(1, world -> {
+            boolean byTime = limit.equals("retention.ms");
+            world.mirrorTopic(Map.of(limit, byTime ? Long.toString(7 * MINUTE_MS) : "8000"));
+            for (int second = 0; second < (byTime ? 900 : 400); second++) {
+                world.write(0, 2);
+                world.source.groups.commit(GROUP, TOPIC, 0, world.log(0).end, -1);
+                world.mirror.run(1_000);
+                world.log(0).trim(world.mirror.log(TOPIC, 0).end());
+ assertThat(world.simulated.kept().ranges()).hasSizeLessThan(byTime ? 11 : 16);
+            }
+
+            assertThat(world.mirror.operator.kept(TOPIC).items())
+                    .extracting(KeptItem::cause, KeptItem::expiry)
+                    .containsExactly(tuple(Cause.PURGED, KeptItem.Expiry.SCHEDULED));
+            assertThat(world.simulated.kept().ranges().getFirst().fromOffset()).isPositive();
+            assertThat(world.mirror.ledger()).isEmpty();
+        });
+    }
+
+    @Test
+    void aFullDiskEndsOrdinaryPurgesOnly() {
+        UndoWorld.simulate(1, world -> {
+            world.mirrorTopic(Map.of());
+            purge(world, 10, 0);
+            purge(world, 20, 20);
+            assertThat(world.keptCauses()).containsExactly("UNREAD_DELETED", "PURGED");
+
+            world.simulated.node(1).data().leaveFree(0);
+            world.mirror.run(2 * MINUTE_MS);
+
+            assertThat(world.keptCauses()).containsExactly("UNREAD_DELETED");
+        });
+    }
+
+    @Test
+    void eachReplicaLinksItsOwnSegmentsAndCopiesAtMostOne() {
+        UndoWorld.simulate(3, world -> {
+            world.mirrorTopic(Map.of("segment.ms", "1000"));
+            for (int segment = 0; segment < 5; segment++) {
+                world.write(0, 4);
+                world.mirror.run(2_000);
+            }
+            world.write(0, 4);
+            world.settle();
+            purge(world, world.log(0).end - 2, 0);
+
+            for (Node node : world.simulated.nodes()) {
+                List<Path> segments = NodeFiles.below(node, Node.DATA).stream()
+                        .filter(file -> OwnTopics.isKept(file.getParent().getFileName().toString()) && file.toString().endsWith(".log"))
+                        .toList();
+                assertThat(segments).hasSizeGreaterThan(5);
+                assertThat(segments).filteredOn(file -> NodeFiles.names(file) == 1).hasSize(1);
+            }
+        });
+    }
+
+    /** The nodes behave as the previous release until they restart. */
+    private static void beforeUpgrade(int nodes, BiConsumer<UndoWorld, Runnable> scenario) {
+        World.run(Long.getLong("seed", 1), simulated -> {
+            AtomicInteger version = new AtomicInteger(Feature.FORMAT_11.metadataVersion() - 1);
+            simulated.scheduler().hooks().replaceVersions(current -> version.get());
+            UndoWorld world = UndoWorld.create(simulated, nodes, false);
+            scenario.accept(world, () -> {
+                version.incrementAndGet();
+                world.mirror.crash(false);
+            });
+        });
+    }
+
+    private static List<Path> files(UndoWorld world) {
+        return world.simulated.nodes().stream()
+                .flatMap(node -> NodeFiles.below(node, Node.DATA).stream())
+                .filter(file -> file.toString().endsWith(".batches"))
+                .toList();
+    }
+
+    @Test
+    void aFileOfAnUnfinishedUpgradeIsImportedAndReturnsByAnUndo() {
+        importDespiteCrash(3, -1);
+    }
+
+    @Tag("full")
+    @Test
+    void aCrashAtAnyMomentOfTheImportLosesAndRepeatsNothing() {
+        IntStream.range(0, 40).forEach(changes -> importDespiteCrash(1, changes));
+    }
+
+    /** @param changes the disk's changes before the power fails, or -1 */
+    private static void importDespiteCrash(int nodes, int changes) {
+        beforeUpgrade(nodes, (world, upgrade) -> {
+            world.mirrorTopic(Map.of());
+            var before = world.snapshot().records();
+            purge(world, 10, 0);
+            Map<Long, SimpleRecord> expected = new TreeMap<>(before.getFirst());
+            keep(world, Cause.UNREAD_DELETED);
+            expected.remove(world.log(0).end - 1);
+            assertThat(files(world)).hasSize(2);
+            assertThat(world.simulated.kept().ranges()).isEmpty();
+
+            upgrade.run();
+            Node first = world.simulated.node(1);
+            if (changes >= 0) {
+                world.mirror.run(4_900);
+                first.machine().crashAt(changes, () -> world.mirror.kill(first, true));
+                world.mirror.run(MINUTE_MS);
+                world.mirror.restartAll();
+            }
+            world.mirror.await("the import", () -> files(world).isEmpty());
+            Health.awaitRecovery(world.simulated);
+
+            assertThat(listed(world, Cause.UNREAD_DELETED)).isEqualTo(expected.size());
+            world.simulated.nodes().forEach(node -> assertThat(on(world, node, Cause.UNREAD_DELETED)).isEqualTo(expected));
+            if (changes < 0) {
+                ok(world.undo());
+                assertThat(world.snapshot().records()).isEqualTo(before);
+                assertThat(world.mirror.operator.describe().losses()).allMatch(loss -> loss.unacknowledged() == 0);
+            }
+        });
+    }
+}
