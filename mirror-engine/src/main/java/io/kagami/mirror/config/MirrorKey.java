@@ -157,7 +157,7 @@ public enum MirrorKey {
             "salvage",
             "true",
             ConfigDef.Type.BOOLEAN,
-            "Whether to save truncated records, and those that the source deletes unread, to files in the salvage directory."),
+            "Whether to keep truncated records, and those that the source purges."),
     FAILOVER_MODE(
             "failover.mode",
             "",

@@ -1,5 +1,8 @@
 package io.kagami.mirror.cut.leader;
 
+import io.kagami.mirror.Texts;
+import io.kagami.log.StorageFault;
+import io.kagami.protocol.Causes;
 import io.kagami.mirror.Failpoint;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.copy.align.Alignment;
@@ -88,7 +91,15 @@ public final class CutSteps {
     private CompletableFuture<Void> remove(CutPlan plan) {
         return shared.alignment()
                 .truncateToCut(part.alignment(), plan, stopId, () -> part.action() == action)
-                .thenRun(() -> Failpoint.reached("stop:cut-truncated"));
+                .thenRun(() -> Failpoint.reached("stop:cut-truncated"))
+                .exceptionallyCompose(failure -> {
+                    // A full disk must neither hold up the failover nor cost the records that cannot be kept.
+                    if (!(Causes.of(failure) instanceof StorageFault) || !shared.mirror().saved().lacksSpace()) {
+                        return CompletableFuture.failedFuture(failure);
+                    }
+                    cut = null;
+                    return missed(StatusCode.TRUNCATION_FAILED.of(Texts.reason(failure)));
+                });
     }
 
     /** The stop has been recorded and must finish, so the log stays as it is. */

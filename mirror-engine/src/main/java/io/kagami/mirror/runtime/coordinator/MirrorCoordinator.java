@@ -1,5 +1,6 @@
 package io.kagami.mirror.runtime.coordinator;
 
+import io.kagami.mirror.core.Feature;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
@@ -94,6 +95,10 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     private static final Set<MirrorOperation.Kind> WRITE_TO_SOURCE =
             Set.of(MirrorOperation.Kind.PUSH, MirrorOperation.Kind.HANDOVER, MirrorOperation.Kind.UNDO);
+
+    /** They cannot finish without a kept range. */
+    private static final Set<MirrorOperation.Kind> KEEP_RANGES =
+            Set.of(MirrorOperation.Kind.HANDOVER, MirrorOperation.Kind.UNDO);
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -200,6 +205,13 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     @Override
     public CompletionStage<MirrorOperation> submit(OperationRequest request) {
+        if (KEEP_RANGES.contains(request.kind())
+                && !mirror.cluster().supports(Feature.FORMAT_11)
+                && operations.find(request.id()).isEmpty()) {
+            throw new Refused(
+                    Errors.UNSUPPORTED_VERSION.code(),
+                    "This command needs the same release on every node. Finish the upgrade first.");
+        }
         if (request.kind() == MirrorOperation.Kind.STOP && request.isDryRun()) {
             checkpoints.request(); // The operator decides by these figures.
         }
