@@ -90,7 +90,7 @@ public record KeptRange(
         return new KeptRange(name, origin, purpose, begunAtMs, fromOffset, offset, shortened, pinned, next);
     }
 
-    /** What remains without the records below the offset. It must be counted again. */
+    /** What remains without the records below the offset. It must be counted again, unless each offset has a record. */
     public Optional<KeptRange> from(long offset) {
         if (offset >= toOffset) {
             return Optional.empty();
@@ -98,7 +98,8 @@ public record KeptRange(
             return Optional.of(this);
         }
         long bytes = Math.round((double) tally.bytes() * (toOffset - offset) / (toOffset - fromOffset));
-        return Optional.of(
-                new KeptRange(name, origin, purpose, begunAtMs, offset, toOffset, true, pinned, new Tally(offset, 0, bytes)));
+        boolean dense = isCounted() && tally.records() == toOffset - fromOffset;
+        Tally rest = dense ? new Tally(toOffset, toOffset - offset, bytes) : new Tally(offset, 0, bytes);
+        return Optional.of(new KeptRange(name, origin, purpose, begunAtMs, offset, toOffset, true, pinned, rest));
     }
 }

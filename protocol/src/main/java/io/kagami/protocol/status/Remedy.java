@@ -413,7 +413,7 @@ public enum Remedy {
     SELECT_SHARING_TOPICS("Add them to --topics, or add --force if their transactions may become partial"),
     RECOVER_POINT("If you have a backup, return the topic from it as in docs/operate/backup.md"),
     FAIL_BACK("To return it to Kafka, see docs/mirror/failback.md"),
-    UNDO_WITHOUT_FILE("If a salvage file is lost, add --to with a time before the deletion"),
+    UNDO_WITHOUT_FILE("If the kept records are lost, add --to with a time before the deletion"),
     CHECK_UNDO_NAME(
             "Check the name. If Kagami has deleted its copy, return the topic from the backup as in docs/operate/backup.md"),
     UNDO_EARLIER(

@@ -1168,7 +1168,7 @@ public enum StatusCode {
             DIFFERS, "another undo of these topics is running; follow it with `kagami mirrors wait NAME {operation}`"),
     UNDO_NO_POINT(DIFFERS, "no point of the backup can be used: {reason}"),
     UNDO_FILE_UNAVAILABLE(
-            DIFFERS, "the file with the deleted records cannot be read: {reason}", Remedy.UNDO_WITHOUT_FILE),
+            DIFFERS, "the deleted records cannot be read: {reason}", Remedy.UNDO_WITHOUT_FILE),
     UNDO_SHARES_TRANSACTIONS(TEARS, "the same transactional producers write to {others}", Remedy.SELECT_SHARING_TOPICS),
     UNDO_UNFINISHED(
             DIFFERS,
@@ -1495,7 +1495,7 @@ public enum StatusCode {
             Remedy.TAKE_BACK),
     HANDOVER_NOT_RESTORED(
             LOSES,
-            "handed-over records that were not copied back cannot be read for partition {partitions}; after a failover, those nodes keep what they have as salvage files"),
+            "handed-over records that were not copied back cannot be read for partition {partitions}; after a failover, what remains of them is kept"),
     HANDOVER_NOT_IN_POINT(
             LOSES,
             "the recovered point lacks handed-over records of partition {partitions}, which had not been copied back, so a failover cannot restore them;"

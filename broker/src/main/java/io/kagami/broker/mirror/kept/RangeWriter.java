@@ -52,7 +52,7 @@ record RangeWriter(
     /** More than this begins a new range, which links segments instead of copying them. */
     private static final long GROWTH_BYTES_MAX = 64 << 20;
 
-    /** A range that expires stops growing at this part of its limits, because it expires whole. */
+    /** A range stops growing at this part of its limits, because it expires whole, and each growth restarts its time. */
     private static final int GROWTH_DIVISOR = 7;
 
     private static final long GROWTH_MS_MIN = 60_000;
@@ -200,9 +200,8 @@ record RangeWriter(
             // An earlier attempt may have ended before it has written its pin.
             return !range.isEmpty() || range.pinned().isEmpty();
         }
-        boolean old = purpose.lifetimeMs() >= 0
-                && Math.abs(clock.millis() - range.begunAtMs())
-                        > Math.max(GROWTH_MS_MIN, purpose.lifetimeMs() / GROWTH_DIVISOR);
+        long lifetimeMs = purpose.lifetimeMs() < 0 ? Purpose.PURGE_LIFETIME_MS_MAX : purpose.lifetimeMs();
+        boolean old = Math.abs(clock.millis() - range.begunAtMs()) > Math.max(GROWTH_MS_MIN, lifetimeMs / GROWTH_DIVISOR);
         boolean full = purpose.bytesMax() >= 0 && range.tally().bytes() > purpose.bytesMax() / GROWTH_DIVISOR;
         return !large && !old && !full;
     }

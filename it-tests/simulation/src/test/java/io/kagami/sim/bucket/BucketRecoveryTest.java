@@ -1,5 +1,7 @@
 package io.kagami.sim.bucket;
 
+import io.kagami.mirror.ports.SavedRanges;
+import io.kagami.broker.BrokerAccess;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
@@ -213,8 +215,16 @@ class BucketRecoveryTest {
     }
 
     @Test
-    void recordsThatAHandoverHasNotCopiedBackAreReportedAsLost() {
+    void recordsThatAHandoverHasNotCopiedBackAreInThePoint() {
         simulate(1, () -> {
+            Recovered copy = recoverDuringCopyBack();
+            long handedOver = topic(copy, "logs").partition(0).mirroring().copyBack().endOffset();
+            mirror.operator.via(copy.node, () -> assertThat(ok(mirror.operator.stop("logs", Permit.FORCE)).topics().get(0).loss().records()).isZero());
+            assertThat(count(copy, "logs")).isGreaterThan(10).isEqualTo(handedOver - 1);
+        });
+    }
+
+    private Recovered recoverDuringCopyBack() {
             ok(mirror.operator.drain("all", 60_000));
             mirror.applications.produce("logs", 0);
             ok(mirror.operator.push("logs"));
@@ -225,7 +235,16 @@ class BucketRecoveryTest {
                     "the truncation",
                     () -> mirror.topic("logs").partition(0).mirroring().copiesBack());
             mirror.source.stopAll();
-            Recovered copy = newNode().open(lastPoint());
+            return newNode().open(lastPoint());
+    }
+
+    /** The points of releases up to 0.10.0 have no kept ranges. */
+    @Test
+    void handedOverRecordsThatThePointLacksAreReportedAsLost() {
+        simulate(1, () -> {
+            Recovered copy = recoverDuringCopyBack();
+            SavedRanges saved = BrokerAccess.savedRanges(copy.node.broker());
+            copy.node.process().call(() -> saved.end(saved.kept().getFirst().id()).toCompletableFuture().join());
             CopyBack handedOver = topic(copy, "logs").partition(0).mirroring().copyBack();
             long lost = handedOver.endOffset() - 10;
             mirror.operator.via(copy.node, () -> {

@@ -63,14 +63,19 @@ public final class OffloadWorld {
         Seeds.forEach(
                 1,
                 seed -> World.run(seed, world -> {
-                    OffloadWorld offloading = new OffloadWorld(world, nodes, overrides);
-                    offloading.append(FIRST_TRANSACTIONS);
-                    offloading.mirror.startMirror();
-                    offloading.mirror.setTopicConfig(TOPIC, ENABLE, "true");
-                    offloading.evictAll();
-                    scenario.accept(offloading);
+                    OffloadWorld offloading = offloaded(world, nodes, overrides);
+scenario.accept(offloading);
                     offloading.mirror.auditor.audit();
                 }));
+    }
+
+    static OffloadWorld offloaded(World world, int nodes, Map<String, String> overrides) {
+        OffloadWorld offloading = new OffloadWorld(world, nodes, overrides);
+        offloading.append(FIRST_TRANSACTIONS);
+        offloading.mirror.startMirror();
+        offloading.mirror.setTopicConfig(TOPIC, ENABLE, "true");
+        offloading.evictAll();
+        return offloading;
     }
 
     /** Each transaction takes four offsets on the source, and encloses a plain batch. The first and every third one aborts. */

@@ -1,5 +1,8 @@
 package io.kagami.sim.bucket;
 
+import io.kagami.mirror.core.Feature;
+import io.kagami.protocol.ledger.Salvaged;
+import io.kagami.protocol.records.KeptId;
 import static io.kagami.sim.bucket.OffloadWorld.TOPIC;
 import static io.kagami.sim.bucket.OffloadWorld.simulate;
 import static io.kagami.sim.mirror.Operator.ok;
@@ -34,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** One node lists, reads and removes the salvage files of the others. */
+/** Any node lists, reads and removes a kept range, and the salvage files that the others write until an upgrade is complete. */
 class SavedRangesTest {
     private OffloadWorld o;
     private LedgerEntry entry;
@@ -59,7 +62,7 @@ class SavedRangesTest {
                 .findAny()
                 .orElseThrow();
         path = entry.salvaged().path();
-        holder = o.world.node(entry.salvaged().broker());
+        holder = entry.salvaged().keptId().isPresent() ? o.mirror.leader(TOPIC, 0) : o.world.node(entry.salvaged().broker());
         List<Node> others =
                 o.world.nodes().stream().filter(node -> !node.equals(holder)).toList();
         caller = others.get(0);
@@ -92,12 +95,12 @@ class SavedRangesTest {
                 .join();
     }
 
-    private List<RecordBatch> readAll(Node node) {
+    private List<RecordBatch> readAll(int node) {
         List<RecordBatch> batches = new ArrayList<>();
         while (true) {
             long offset =
                     batches.isEmpty() ? 0 : batches.get(batches.size() - 1).nextOffset();
-            ByteBuffer read = call(saved -> saved.read(node.id(), path, offset));
+            ByteBuffer read = call(saved -> saved.read(node, path, offset));
             if (!read.hasRemaining()) {
                 return batches;
             }
@@ -118,16 +121,41 @@ class SavedRangesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aFileOutlastsItsTopicUntilItIsRemoved(boolean pinned) {
+    void aRangeOutlastsItsTopicUntilItEnds(boolean pinned) {
         simulate(3, world -> {
             salvage(world, pinned);
-            ok(o.mirror.operator.stop(TOPIC));
-            assertThat(o.mirror
-                            .operator
-                            .cli("topics", "delete", "--topic", TOPIC, "--yes")
-                            .exitCode())
-                    .isZero();
-            o.mirror.run(20_000);
+            deleteTopic();
+            KeptId id = entry.salvaged().keptId().orElseThrow();
+            assertThat(id.toOffset()).isEqualTo(o.source.end);
+            assertThat(readAll(Salvaged.ALL_REPLICAS))
+                    .isEqualTo(o.world.salvaged(entry))
+                    .last()
+                    .matches(batch -> batch.nextOffset() == o.source.end);
+
+            if (pinned) {
+                o.setBucket(SimBucket.Result.OUTAGE);
+                assertThat(errorOf(saved -> saved.end(id))).isEqualTo(Errors.KAFKA_STORAGE_ERROR);
+                assertThat(o.world.kept().ranges()).hasSize(1);
+                o.setBucket(SimBucket.Result.SUCCESS);
+            }
+            call(saved -> saved.end(id));
+            call(saved -> saved.end(id));
+            assertThat(pins()).isEmpty();
+            assertThat(errorOf(saved -> saved.read(id, 0))).isEqualTo(Errors.RESOURCE_NOT_FOUND);
+        });
+    }
+
+    private void deleteTopic() {
+        ok(o.mirror.operator.stop(TOPIC));
+        assertThat(o.mirror.operator.cli("topics", "delete", "--topic", TOPIC, "--yes").exitCode()).isZero();
+        o.mirror.run(20_000);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aFileOutlastsItsTopicUntilItIsRemoved(boolean pinned) {
+        simulateFile(pinned, () -> {
+            deleteTopic();
 
             assertThat(call(SavedRanges::list))
                     .isEqualTo(new Inventory(
@@ -141,7 +169,7 @@ class SavedRangesTest {
                                     o.source.end,
                                     entry.salvaged().bytes())),
                             List.of()));
-            assertThat(readAll(holder))
+            assertThat(readAll(holder.id()))
                     .isEqualTo(o.world.salvaged(entry))
                     .last()
                     .matches(batch -> batch.nextOffset() == o.source.end);
@@ -163,18 +191,20 @@ class SavedRangesTest {
         });
     }
 
-    private void simulatePinned(Runnable scenario) {
-        simulate(3, world -> {
-            salvage(world, true);
+    private void simulateFile(boolean pinned, Runnable scenario) {
+        Seeds.forEach(1, seed -> World.run(seed, world -> {
+            world.scheduler().hooks().replaceVersions(current -> Feature.FORMAT_11.metadataVersion() - 1);
+            salvage(OffloadWorld.offloaded(world, 3, Map.of()), pinned);
             scenario.run();
-        });
+        }));
     }
+
 
     @Test
     @Tag("full")
     void aPinStaysWhileAnotherNodeNamesItOrIsDown() {
-        simulatePinned(() -> {
-            List<RecordBatch> batches = readAll(holder);
+        simulateFile(true, () -> {
+            List<RecordBatch> batches = readAll(holder.id());
             copyFileTo(third);
             o.mirror.kill(third, false);
 
@@ -182,14 +212,14 @@ class SavedRangesTest {
             assertThat(partial.silentNodes()).containsExactly(third.id());
             assertThat(partial.ranges()).extracting(Located::node).containsExactly(holder.id());
             assertThat(errorOf(saved -> saved.remove(holder.id(), path))).isNotEqualTo(Errors.NONE);
-            assertThat(readAll(holder)).isEqualTo(batches);
+            assertThat(readAll(holder.id())).isEqualTo(batches);
 
             third.start();
             o.mirror.await("the node", third::ready);
             o.mirror.run(5_000);
             call(saved -> saved.remove(holder.id(), path));
             o.mirror.run(30_000);
-            assertThat(readAll(third)).isEqualTo(batches);
+            assertThat(readAll(third.id())).isEqualTo(batches);
 
             call(saved -> saved.remove(third.id(), path));
             assertThat(pins()).isEmpty();
@@ -199,7 +229,7 @@ class SavedRangesTest {
     @Test
     @Tag("full")
     void twoRemovalsAtOnceLeaveNoPin() {
-        simulatePinned(() -> {
+        simulateFile(true, () -> {
             copyFileTo(third);
 
             CompletableFuture<Void> first = start(saved -> saved.remove(holder.id(), path));
@@ -213,7 +243,7 @@ class SavedRangesTest {
     @Test
     @Tag("full")
     void aFileStaysUntilItsPinCanBeDeleted() {
-        simulatePinned(() -> {
+        simulateFile(true, () -> {
             o.setBucket(SimBucket.Result.OUTAGE);
             assertThat(errorOf(saved -> saved.remove(holder.id(), path))).isEqualTo(Errors.KAFKA_STORAGE_ERROR);
             assertThat(errorOf(saved -> saved.read(holder.id(), path, 0))).isEqualTo(Errors.KAFKA_STORAGE_ERROR);
@@ -229,7 +259,7 @@ class SavedRangesTest {
     @Test
     @Tag("full")
     void theFilesOfAnotherClusterAreNotTouched() {
-        simulatePinned(() -> {
+        simulateFile(true, () -> {
             String original = path.replace("/salvage/", "/original/salvage/");
             String segment = path.substring(0, path.indexOf("/salvage/")) + "/t0-0/partition.metadata";
 
@@ -240,7 +270,7 @@ class SavedRangesTest {
             call(saved -> saved.remove(99, path));
             call(saved -> saved.remove(third.id(), path));
 
-            assertThat(readAll(holder)).isEqualTo(o.world.salvaged(entry)).isNotEmpty();
+            assertThat(readAll(holder.id())).isEqualTo(o.world.salvaged(entry)).isNotEmpty();
         });
     }
 

@@ -1,5 +1,6 @@
 package io.kagami.sim.fault;
 
+import io.kagami.broker.metadata.core.OwnTopics;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.partition.Partition;
 import io.kagami.log.LogView;
@@ -144,6 +145,9 @@ public final class DiskAudit {
                 expectEqual(what, batches, reference);
             }
         });
+        if (OwnTopics.isKept(topic.name())) {
+            return;
+        }
         long end = reference.isEmpty()
                 ? start
                 : Math.min(stable, reference.get(reference.size() - 1).nextOffset());

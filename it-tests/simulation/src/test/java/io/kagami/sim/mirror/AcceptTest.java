@@ -323,7 +323,8 @@ class AcceptTest extends KeptScenarios {
                     .isNotEmpty()
                     .allMatch(gap -> gap.is(StatusCode.KEPT_INCOMPLETE));
             assertThat(world.operator.cli("mirrors", "kept", "m").exitCode()).isOne();
-            assertRefused(world.operator.accept("t1", preview), StatusCode.KEPT_INCOMPLETE);
+            ok(world.operator.accept("t1", preview));
+            assertThat(world.world.kept().ranges()).isEmpty();
         });
     }
 

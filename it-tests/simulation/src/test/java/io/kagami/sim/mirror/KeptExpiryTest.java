@@ -144,7 +144,7 @@ class KeptExpiryTest extends KeptScenarios {
             deleteUnread("t2", 7);
             world.run(60_000);
             assertThat(isHeld("t1")).isTrue();
-            assertThat(kept().get(1).records()).isEqualTo(3);
+            assertThat(kept().get(1).records()).as("the range has grown, and expires whole").isEqualTo(7);
             world.run(25_000);
             assertThat(kept()).isEmpty();
         });

@@ -59,10 +59,10 @@ class TruncationGuardsTest extends PartitionScenarios {
     }
 
     @Test
-    void aTruncationWaitsForItsSalvageFile() {
+    void aTruncationWaitsUntilItsRecordsAreKept() {
         simulate(() -> {
             Drive disk = world.world.node(1).data();
-            divergeAndThen(() -> disk.under("salvage").fail(DiskCall::changes));
+            divergeAndThen(() -> disk.under("__mirror_kept").fail(DiskCall::changes));
             disk.repair();
             Operator.ok(world.operator.recover("t0"));
             world.awaitEqual();

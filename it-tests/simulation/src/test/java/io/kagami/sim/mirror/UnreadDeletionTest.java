@@ -1,5 +1,7 @@
 package io.kagami.sim.mirror;
 
+import io.kagami.sim.disk.DiskCall;
+import org.apache.kafka.common.record.internal.RecordBatch;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
@@ -68,19 +70,13 @@ class UnreadDeletionTest extends PartitionScenarios {
         world.await("the log start", () -> world.log(topic, 0).start() == offset);
     }
 
-    private Path file(LedgerEntry entry) {
-        return world.world
-                .node(entry.salvaged().broker())
-                .machine()
-                .files()
-                .getPath(entry.salvaged().path());
-    }
+
 
     private List<Long> salvagedOffsets() {
         return world.ledger().stream()
                 .filter(entry -> entry.salvaged() != null)
-                .flatMap(entry -> NodeFiles.batches(file(entry)).stream())
-                .map(located -> located.batch().baseOffset())
+                .flatMap(entry -> world.world.salvaged(entry).stream())
+.map(RecordBatch::baseOffset)
                 .toList();
     }
 
@@ -261,7 +257,7 @@ class UnreadDeletionTest extends PartitionScenarios {
     }
 
     @Test
-    void theFileHasTheLaterMarkerOfItsTransactionAlthoughTheGroupResetsMeanwhile() {
+    void theRangeHasTheLaterMarkerOfItsTransactionAlthoughTheGroupResetsMeanwhile() {
         simulate(() -> {
             begin();
             deleteBelow(9);
@@ -304,7 +300,7 @@ class UnreadDeletionTest extends PartitionScenarios {
 
     @Test
     @Tag("full")
-    void aCrashAtAnyTimeLeavesTheFileAndOneEntry() {
+    void aCrashAtAnyTimeLeavesTheRecordsAndOneEntry() {
         simulate(6, 1, () -> {
             commit(GROUP, 6);
             begin();
@@ -324,7 +320,7 @@ class UnreadDeletionTest extends PartitionScenarios {
             commit(GROUP, 0);
             deleteBelow(1);
             world.run(60_000); // The log start offset survives the crash only after a checkpoint.
-            replaceWithFile(file(world.ledger().get(0)).getParent());
+            world.world.node(1).data().under("__mirror_kept").fail(DiskCall::changes);
             source.trim(10);
             world.run(SETTLE_MS);
             commit(GROUP, 10);
@@ -401,8 +397,8 @@ class UnreadDeletionTest extends PartitionScenarios {
             assertThat(ranges(LedgerEntry.Kind.RETENTION_GAP)).isEqualTo(lost);
             LedgerEntry first = entries(LedgerEntry.Kind.UNREAD_DELETED).get(0);
             assertThat(first.action()).contains(GROUP).containsPattern("\\b6\\b");
-            assertThat(NodeFiles.batches(file(first)))
-                    .extracting(located -> located.batch().baseOffset())
+            assertThat(world.world.salvaged(first))
+.extracting(RecordBatch::baseOffset)
                     .isEqualTo(LongStream.range(0, 10).boxed().toList());
             assertThat(entries(LedgerEntry.Kind.RETENTION_GAP))
                     .allMatch(gap -> first.salvaged().equals(gap.salvaged()));
@@ -484,12 +480,5 @@ class UnreadDeletionTest extends PartitionScenarios {
         });
     }
 
-    private static void replaceWithFile(Path directory) {
-        try {
-            Files.move(directory, directory.resolveSibling("moved"));
-            Files.write(directory, new byte[1]);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
+
 }

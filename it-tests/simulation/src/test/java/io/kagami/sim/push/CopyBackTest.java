@@ -1,5 +1,7 @@
 package io.kagami.sim.push;
 
+import io.kagami.sim.disk.DiskCall;
+import io.kagami.protocol.status.KeptItem.Cause;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 import static io.kagami.sim.push.PushWorld.simulate;
@@ -61,7 +63,7 @@ class CopyBackTest {
             ok(rewritten ? world.operator.push(TOPIC, Permit.RECREATE) : world.operator.push(TOPIC));
             world.commitOffsets();
             world.handOver();
-            outage.awaitNoFiles();
+            outage.awaitNothingRetained();
         });
     }
 
@@ -118,7 +120,7 @@ class CopyBackTest {
                             .map(entry -> entry.firstOffset())
                             .toList())
                     .isEqualTo(beyond ? List.of(end.get()) : List.of());
-            outage.awaitNoFiles();
+            outage.awaitNothingRetained();
         });
     }
 
@@ -329,15 +331,15 @@ class CopyBackTest {
     }
 
     @Test
-    void filesAreDeletedAsTheCopyAdvancesAndTheTopicIsNotReadyBefore() {
+    void rangesEndAsTheCopyAdvancesAndTheTopicIsNotReadyBefore() {
         simulate(world -> {
             EarlyOutage outage = pushed(world);
             outage.handOver(log -> log.history.lastKey());
             world.mirror.run(10_000);
-            assertThat(EarlyOutage.files(world.simulated.node(1), "handover")).hasSize(PushWorld.PARTITIONS);
+            assertThat(outage.retained()).hasSize(PushWorld.PARTITIONS);
             assertThat(PushWorld.refusal(world.operator.stop(TOPIC))).containsExactly(StatusCode.STOP_OF_COPY_BACK);
             outage.end();
-            outage.awaitNoFiles();
+            outage.awaitNothingRetained();
             world.mirror.await(
                     "the end of the copy-back",
                     () -> world.mirror.topic(TOPIC).partition(0).mirroring().copyBack() == null);
@@ -346,7 +348,7 @@ class CopyBackTest {
 
     @Test
     @Tag("full")
-    void aLeaderThatMissedTheHandoverReadsFromAnotherNode() {
+    void aLeaderThatMissedTheHandoverRestoresItsRecords() {
         simulate(3, world -> {
             EarlyOutage outage = pushed(world);
             Node absent = world.mirror.leader(TOPIC, 0);
@@ -360,32 +362,26 @@ class CopyBackTest {
                 world.mirror.leader(TOPIC, 0).stop().join();
                 world.mirror.restartAll();
             }
-            assertThat(EarlyOutage.files(absent, "handover")).isEmpty();
+            
             outage.strike(Kind.TARGET_DOWN);
             outage.failOver();
         });
     }
 
     @Test
-    void aDamagedFileIsReportedAndDoesNotBlockTheFailover() {
+    void anUnreadableRangeIsReportedAndDoesNotBlockTheFailover() {
         simulate(world -> {
             EarlyOutage outage = handedOver(world);
             outage.strike(Kind.TARGET_DOWN);
             Node node = world.simulated.node(1);
-            try (SimFileSystem files = node.machine().files()) {
-                for (String file : EarlyOutage.files(node, "handover")) {
-                    Files.write(files.getPath(file), new byte[20]);
-                }
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
+            node.data().under("__mirror_kept").fail(call -> !call.changes());
             world.insist(() -> world.operator.stop(TOPIC, Permit.FORCE));
             List<Receipt> receipts = world.operator.receipts();
             Receipt.PartitionReceipt receipt =
                     receipts.get(receipts.size() - 1).partitions().get(0);
             assertThat(receipt.recordsBehind()).isEqualTo(world.log(0).hidden);
-            outage.awaitNoFiles();
-            assertThat(EarlyOutage.files(node, "salvage/" + TOPIC + "-0")).isNotEmpty();
+            outage.awaitNothingRetained();
+            assertThat(world.simulated.kept().ranges()).isNotEmpty().allMatch(range -> range.cause() == Cause.HANDOVER);
         });
     }
 }

@@ -1,5 +1,6 @@
 package io.kagami.sim.push;
 
+import io.kagami.mirror.ports.KeptRange;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.PARTITIONS;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
@@ -128,7 +129,7 @@ final class EarlyOutage {
             requireRestored(
                     partition, receipts.get(receipts.size() - 1).partitions().get(partition));
         }
-        awaitNoFiles();
+        awaitNothingRetained();
     }
 
     private void requireRestored(int partition, Receipt.PartitionReceipt receipt) {
@@ -162,22 +163,19 @@ final class EarlyOutage {
         world.source.startAll();
     }
 
-    void awaitNoFiles() {
-        world.mirror.await("the deletion of the retained files", () -> world.simulated.nodes().stream()
-                .allMatch(node -> files(node, "handover").isEmpty()));
+    /** The ranges that a handover still needs. */
+    List<KeptRange> retained() {
+        return world.simulated.kept().ranges().stream()
+                .filter(range -> range.purpose().isOwned())
+                .toList();
     }
 
-    /** The files in a directory below the log directory. */
-    static List<String> files(Node node, String name) {
-        try (SimFileSystem files = node.machine().files()) {
-            Path directory = files.getPath(node.settings().get("log.dirs"), name);
-            try (Stream<Path> found = Files.exists(directory) ? Files.list(directory) : Stream.empty()) {
-                return found.map(Path::toString).toList();
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+    void awaitNothingRetained() {
+        world.mirror.await("the end of the retained ranges", () -> retained().isEmpty());
     }
+
+
+
 
     private static void require(boolean holds, Supplier<String> otherwise) {
         Violation.require(holds, Invariant.RETAINED_HANDOVER, otherwise);

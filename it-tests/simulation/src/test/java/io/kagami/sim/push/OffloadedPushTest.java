@@ -1,5 +1,7 @@
 package io.kagami.sim.push;
 
+import java.util.List;
+import io.kagami.mirror.ports.KeptRange;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -42,7 +44,8 @@ class OffloadedPushTest {
                 1,
                 seed -> World.run(seed, simulated -> {
                     simulated.scheduler().hooks().lower(Threshold.OBJECT_BYTES_MAX, 2_048);
-                    bucket = new SimBucket(simulated);
+                    simulated.scheduler().hooks().lower(Threshold.DOWNLOAD_BYTES_MAX, 1);
+bucket = new SimBucket(simulated);
                     PushWorld world = new PushWorld(simulated, nodes, settings);
                     if (onceMirrored) {
                         world.mirrorTopic();
@@ -94,7 +97,7 @@ class OffloadedPushTest {
         simulate(3, true, world -> {
             world.commitOffsets();
             world.handOver();
-            new EarlyOutage(world).awaitNoFiles();
+            new EarlyOutage(world).awaitNothingRetained();
             assertThat(isPinned()).isFalse();
         });
     }
@@ -112,7 +115,7 @@ class OffloadedPushTest {
     }
 
     @Test
-    void aFailoverWithoutTheBucketKeepsThePinsForSalvageFiles() {
+    void aFailoverWithoutTheBucketKeepsTheRecordsAndTheirPins() {
         simulate(1, true, world -> {
             EarlyOutage outage = new EarlyOutage(world);
             outage.handOver(log -> log.history.floorKey(log.end / 2));
@@ -122,24 +125,21 @@ class OffloadedPushTest {
             bucket.faults = call -> SimBucket.Result.OUTAGE;
             world.insist(() -> world.operator.stop(TOPIC, Permit.FORCE));
             bucket.faults = call -> SimBucket.Result.SUCCESS;
-            outage.awaitNoFiles();
-            assertThat(EarlyOutage.files(world.simulated.nodes().get(0), "salvage/t0-0"))
-                    .map(path -> SalvageName.parse(path.substring(path.lastIndexOf('/') + 1))
-                            .fromOffset())
-                    .contains(copiedBack)
-                    .allMatch(offset -> offset >= copiedBack);
+            outage.awaitNothingRetained();
+            List<KeptRange> ranges = world.simulated.kept().ranges();
+            assertThat(ranges)
+                    .filteredOn(range -> range.origin().partition() == 0)
+                    .singleElement()
+                    .satisfies(range -> assertThat(range.fromOffset()).isLessThanOrEqualTo(copiedBack))
+                    .satisfies(range -> assertThat(range.toOffset()).isEqualTo(world.log(0).end));
             assertThat(isPinned()).isTrue();
 
             Node node = world.simulated.nodes().get(0);
             SavedRanges saved = BrokerAccess.savedRanges(node.broker());
             node.process().call(() -> {
-                for (Located file : saved.list().toCompletableFuture().join().ranges()) {
-                    assertThat(saved.read(file.node(), file.path(), file.fromOffset())
-                                    .toCompletableFuture()
-                                    .join()
-                                    .hasRemaining())
-                            .isTrue();
-                    saved.remove(file.node(), file.path()).toCompletableFuture().join();
+                for (KeptRange range : ranges) {
+                    assertThat(saved.read(range.id(), 0).toCompletableFuture().join().hasRemaining()).isTrue();
+                    saved.end(range.id()).toCompletableFuture().join();
                 }
                 return null;
             });

@@ -1,5 +1,8 @@
 package io.kagami.sim.undo;
 
+import io.kagami.sim.disk.DiskCall;
+import io.kagami.mirror.ports.KeptRange;
+import io.kagami.broker.BrokerAccess;
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.PARTITIONS;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
@@ -241,31 +244,56 @@ class UndoMistakesTest {
         });
     }
 
-    @Test
-    @Tag("full")
-    void aFileOnAStoppedNodeIsARefusalThatChangesNothing() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theRecordsReturnAlthoughTheirLeaderIsDown(boolean duringTheStop) {
         UndoWorld.simulate(3, world -> {
+            mirrored(world);
+            var before = world.snapshot().records();
+            deleteRecords(world);
+            Node leader = world.mirror.leader(TOPIC, 0);
+
+            ok(world.undoDespite(
+                    null,
+                    () -> !duringTheStop || !world.mirror.topic(TOPIC).mirrored(),
+                    () -> world.mirror.kill(leader, false)));
+            assertThat(world.snapshot().records()).isEqualTo(before);
+        });
+    }
+
+    @Test
+    void aRangeThatCannotBeReadIsARefusalThatChangesNothing() {
+        UndoWorld.simulate(1, world -> {
             mirrored(world);
             deleteRecords(world);
             Snapshot damaged = world.snapshot();
-            world.mirror.kill(world.mirror.leader(TOPIC, 0), false);
-            world.mirror.run(2 * SYNCS_MS);
+            world.simulated.node(1).data().under("__mirror_kept").fail(call -> !call.changes());
+
             assertThat(refusal(world.undo())).containsExactly(StatusCode.UNDO_FILE_UNAVAILABLE);
             assertThat(world.snapshot()).isEqualTo(damaged);
             assertThat(world.mirror.topic(TOPIC).mirrored()).isTrue();
         });
     }
 
+    private static void loseRanges(UndoWorld world) {
+        Node node = world.simulated.node(1);
+        List<KeptRange> ranges = world.simulated.kept().ranges();
+        node.process().call(() -> ranges.stream()
+                .map(range -> BrokerAccess.savedRanges(node.broker()).end(range.id()))
+                .toList());
+    }
+
+
     @Test
     @Tag("full")
-    void aFileThatIsLostDuringTheStopLeavesTheMirrorAsItWas() {
+    void aRangeThatIsLostDuringTheStopLeavesTheMirrorAsItWas() {
         UndoWorld.simulate(3, world -> {
             mirrored(world);
             deleteRecords(world);
             Snapshot damaged = world.snapshot();
-            Node holder = world.mirror.leader(TOPIC, 0);
+            
             MirrorResponse response = world.undoDespite(
-                    null, () -> !world.mirror.topic(TOPIC).mirrored(), () -> world.mirror.kill(holder, false));
+                    null, () -> !world.mirror.topic(TOPIC).mirrored(), () -> loseRanges(world));
             assertThat(refusal(response)).contains(StatusCode.UNDO_GIVEN_UP);
             assertThat(world.snapshot()).isEqualTo(damaged);
             assertThat(world.mirror.topic(TOPIC).mirrored()).isTrue();
@@ -274,16 +302,16 @@ class UndoMistakesTest {
 
     @Test
     @Tag("full")
-    void anUndoThatHasLostItsFileFailsTheCheckAndEndsWithoutItsCommand() {
+    void anUndoThatHasLostItsRangeFailsTheCheckAndEndsWithoutItsCommand() {
         UndoWorld.simulate(3, world -> {
             mirrored(world);
             deleteRecords(world);
             Snapshot damaged = world.snapshot();
-            Node holder = world.mirror.leader(TOPIC, 0);
+            
             world.timeoutMs = 1_000;
 
             MirrorResponse response = world.undoDespite(
-                    null, () -> !world.mirror.topic(TOPIC).mirrored(), () -> world.mirror.kill(holder, false));
+                    null, () -> !world.mirror.topic(TOPIC).mirrored(), () -> loseRanges(world));
 
             assertThat(refusal(response)).containsExactly(StatusCode.UNDO_UNFINISHED);
             assertThat(world.mirror.operator.check("all").findings())
