@@ -8,6 +8,7 @@ import java.util.function.Function;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
@@ -112,18 +113,24 @@ final class S3Session {
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                 .serviceConfiguration(s3 -> s3.pathStyleAccessEnabled(config.pathStyle())
                         .expectContinueThresholdInBytes(EXPECT_CONTINUE_BYTES))
-                .overrideConfiguration(
-                        sdk -> sdk.defaultProfileFile(ProfileFile.aggregator().build())
-                                .addExecutionInterceptor(new GoogleGenerations())
-                                .retryStrategy(AwsRetryStrategy.standardRetryStrategy().toBuilder()
-                                        .maxAttempts(ATTEMPTS)
-                                        .backoffStrategy(BackoffStrategy.exponentialDelay(backoff, backoffMax))
-                                        .throttlingBackoffStrategy(
-                                                BackoffStrategy.exponentialDelay(backoff.multipliedBy(5), backoffMax))
-                                        .build()));
+                .overrideConfiguration(sdk -> sdk.defaultProfileFile(
+                                ProfileFile.aggregator().build())
+                        .addExecutionInterceptor(new GoogleGenerations())
+                        .retryStrategy(AwsRetryStrategy.standardRetryStrategy().toBuilder()
+                                .maxAttempts(ATTEMPTS)
+                                .doNotRetryWhen(retry -> hasExpiredKeys(retry.failure()))
+                                .backoffStrategy(BackoffStrategy.exponentialDelay(backoff, backoffMax))
+                                .throttlingBackoffStrategy(
+                                        BackoffStrategy.exponentialDelay(backoff.multipliedBy(5), backoffMax))
+                                .build()));
         if (!config.endpoint().isEmpty()) {
             builder.endpointOverride(URI.create(config.endpoint()));
         }
         return builder.build();
+    }
+
+    /** The SDK would retry with new keys, but all attempts of a request have the same ones. */
+    private static boolean hasExpiredKeys(Throwable failure) {
+        return failure instanceof AwsServiceException refusal && refusal.isAuthenticationError();
     }
 }
