@@ -101,8 +101,7 @@ class ClassDataArchiveTest {
     @MethodSource("io.kagami.cli.ScriptTest#javaHomes")
     void aRealJvmUsesTheArchiveOrRejectsItSilently(Path javaHome) throws Exception {
         assumeThat(javaHome.resolve("lib/server/classes.jsa")).exists();
-        // JDK 17.0.15 ignores archived classes of jars whose path has a space.
-        installation = dir.resolve("real");
+        installation = dir.resolve("real one");
         ScriptTest.install(installation);
         environment.put("JAVA_HOME", javaHome.toString());
         String[] command = {"topics", "--bootstrap-server", "127.0.0.1:1"};
