@@ -183,15 +183,25 @@ record RangeWriter(
                 .collect(Collectors.partitioningBy(range -> request.toOffset() <= range.toOffset()));
         Cause cause = request.purpose().cause();
         return Stream.concat(
-                        // After a crash, a purge is reviewed again, and its groups may have reset their offsets since.
+                        
                         covering.get(true).stream()
-                                .filter(range -> range.cause() == cause || (cause == Cause.PURGED && range.cause().isPurge())),
+                                .filter(range -> standsFor(range, cause)),
                         covering.get(false).stream()
                                 .filter(range -> range.cause() == cause
                                         && (request.fromOffset() <= range.toOffset() || SPARSE.contains(cause))
                                         && mayGrow(range, large)))
                 .filter(range -> agrees(range, request, batches))
                 .findFirst();
+    }
+
+    /**
+     * After a crash, a purge is reviewed again, and its groups may have reset their offsets since. Another replica's file of the same batches has no
+     * ledger entry.
+     */
+    private static boolean standsFor(KeptRange range, Cause cause) {
+        return range.cause() == cause
+                || (cause == Cause.PURGED && range.cause().isPurge())
+                || (cause == Cause.UNRECORDED && range.cause() != Cause.PURGED);
     }
 
     private boolean mayGrow(KeptRange range, boolean large) {

@@ -217,14 +217,15 @@ class BucketRecoveryTest {
     @Test
     void recordsThatAHandoverHasNotCopiedBackAreInThePoint() {
         simulate(1, () -> {
-            Recovered copy = recoverDuringCopyBack();
+            failDuringCopyBack();
+            Recovered copy = newNode().open(lastPoint());
             long handedOver = topic(copy, "logs").partition(0).mirroring().copyBack().endOffset();
             mirror.operator.via(copy.node, () -> assertThat(ok(mirror.operator.stop("logs", Permit.FORCE)).topics().get(0).loss().records()).isZero());
             assertThat(count(copy, "logs")).isGreaterThan(10).isEqualTo(handedOver - 1);
         });
     }
 
-    private Recovered recoverDuringCopyBack() {
+    private void failDuringCopyBack() {
             ok(mirror.operator.drain("all", 60_000));
             mirror.applications.produce("logs", 0);
             ok(mirror.operator.push("logs"));
@@ -235,16 +236,17 @@ class BucketRecoveryTest {
                     "the truncation",
                     () -> mirror.topic("logs").partition(0).mirroring().copiesBack());
             mirror.source.stopAll();
-            return newNode().open(lastPoint());
-    }
+            }
 
     /** The points of releases up to 0.10.0 have no kept ranges. */
     @Test
     void handedOverRecordsThatThePointLacksAreReportedAsLost() {
         simulate(1, () -> {
-            Recovered copy = recoverDuringCopyBack();
-            SavedRanges saved = BrokerAccess.savedRanges(copy.node.broker());
-            copy.node.process().call(() -> saved.end(saved.kept().getFirst().id()).toCompletableFuture().join());
+            failDuringCopyBack();
+            Node node = mirror.leader("logs", 0);
+            SavedRanges saved = BrokerAccess.savedRanges(node.broker());
+            node.process().call(() -> saved.end(saved.kept().getFirst().id()).toCompletableFuture().join());
+            Recovered copy = newNode().open(lastPoint());
             CopyBack handedOver = topic(copy, "logs").partition(0).mirroring().copyBack();
             long lost = handedOver.endOffset() - 10;
             mirror.operator.via(copy.node, () -> {

@@ -1,5 +1,15 @@
 package io.kagami.sim.bucket;
 
+import org.apache.kafka.common.utils.Utils;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import java.util.Optional;
+import io.kagami.broker.bucket.format.Points;
+import io.kagami.broker.metadata.core.PartitionId;
+import io.kagami.broker.metadata.core.BucketHead;
+import io.kagami.broker.metadata.core.BucketState;
+import io.kagami.protocol.records.PinnedRange;
 import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.ledger.Salvaged;
 import io.kagami.protocol.records.KeptId;
@@ -42,6 +52,7 @@ class SavedRangesTest {
     private OffloadWorld o;
     private LedgerEntry entry;
     private Node holder;
+    private final AtomicInteger version = new AtomicInteger(Feature.FORMAT_11.metadataVersion() - 1);
     private Node caller;
     private Node third;
     private String path;
@@ -67,7 +78,7 @@ class SavedRangesTest {
                 o.world.nodes().stream().filter(node -> !node.equals(holder)).toList();
         caller = others.get(0);
         third = others.get(1);
-        assertThat(pins()).hasSize(pinned ? 2 : 0);
+        
     }
 
     private List<String> pins() {
@@ -124,6 +135,7 @@ class SavedRangesTest {
     void aRangeOutlastsItsTopicUntilItEnds(boolean pinned) {
         simulate(3, world -> {
             salvage(world, pinned);
+            assertThat(pins()).hasSize(pinned ? 2 : 0);
             deleteTopic();
             KeptId id = entry.salvaged().keptId().orElseThrow();
             assertThat(id.toOffset()).isEqualTo(o.source.end);
@@ -167,7 +179,7 @@ class SavedRangesTest {
                                     0,
                                     0,
                                     o.source.end,
-                                    entry.salvaged().bytes())),
+                                    holder.process().call(() -> Files.size(holder.process().path(path))))),
                             List.of()));
             assertThat(readAll(holder.id()))
                     .isEqualTo(o.world.salvaged(entry))
@@ -193,11 +205,60 @@ class SavedRangesTest {
 
     private void simulateFile(boolean pinned, Runnable scenario) {
         Seeds.forEach(1, seed -> World.run(seed, world -> {
-            world.scheduler().hooks().replaceVersions(current -> Feature.FORMAT_11.metadataVersion() - 1);
-            salvage(OffloadWorld.offloaded(world, 3, Map.of()), pinned);
+            world.scheduler().hooks().replaceVersions(current -> version.get());
+            o = OffloadWorld.offloaded(world, 3, Map.of());
+            Optional<PinnedRange> pin = pinned ? Optional.of(pinOffloaded()) : Optional.empty();
+            salvage(o, pinned);
+            pin.ifPresent(this::leaveToPin);
             scenario.run();
         }));
     }
+
+    private PinnedRange pinOffloaded() {
+        BucketState bucket = o.world.image().bucket();
+        PartitionId id = new PartitionId(o.mirror.topic(TOPIC).id(), 0);
+        BucketHead head = bucket.head(id);
+        String pin = Points.keptPinName("salvage");
+        o.world.node(1).process().call(() -> {
+            new Points(o.bucket.view()).pinHeads(pin, bucket, Map.of(id, head));
+            return null;
+        });
+        return new PinnedRange(pin, head.startOffset(), head.offloadedEnd(), 0);
+    }
+
+    /** Gives the file the form in which releases up to 0.10.0 have saved offloaded records. */
+    private void leaveToPin(PinnedRange pinned) {
+        int skipped = o.world.salvaged(entry).stream()
+                .filter(batch -> batch.lastOffset() < pinned.toOffset())
+                .mapToInt(RecordBatch::sizeInBytes)
+                .sum();
+        holder.process().call(() -> {
+            Path file = holder.process().path(path);
+            byte[] all = Files.readAllBytes(file);
+            Files.write(file, Utils.toArray(pinned.header()));
+            return Files.write(file, Arrays.copyOfRange(all, skipped, all.length), StandardOpenOption.APPEND);
+        });
+    }
+
+    @Test
+    void theFilesOfTwoReplicasBecomeOneRangeWithTheirPin() {
+        simulateFile(true, () -> {
+            List<RecordBatch> batches = readAll(holder.id());
+            copyFileTo(third);
+            version.incrementAndGet();
+            o.mirror.crash(false);
+            o.mirror.run(180_000);
+
+            assertThat(call(SavedRanges::list)).isEqualTo(new Inventory(List.of(), List.of()));
+            assertThat(o.world.kept().ranges()).singleElement().satisfies(range -> {
+                assertThat(o.world.kept().of(range)).isEqualTo(batches);
+                assertThat(pins()).isNotEmpty();
+                call(saved -> saved.end(range.id()));
+            });
+            assertThat(pins()).isEmpty();
+        });
+    }
+
 
 
     @Test

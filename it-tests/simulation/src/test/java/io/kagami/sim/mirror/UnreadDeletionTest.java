@@ -326,6 +326,7 @@ class UnreadDeletionTest extends PartitionScenarios {
             commit(GROUP, 10);
             world.crash(false);
             produce(3);
+            world.world.node(1).data().repair();
             world.run(4 * SETTLE_MS);
 
             assertThat(copy().start()).isEqualTo(1);
