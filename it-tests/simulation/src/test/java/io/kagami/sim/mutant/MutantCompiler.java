@@ -74,7 +74,7 @@ final class MutantCompiler {
                 "-source", "25", "-target", "25", "-proc:none", "-nowarn", "-Xlint:none", "-classpath", classPath);
     }
 
-    /** All identity hashes are equal in the simulation's JVM. The type inference of javac 17 then rejects some valid code, so a slower run decides. */
+    /** All identity hashes are equal in the simulation's JVM. The type inference of javac may then reject valid code, so a slower run decides. */
     private static Map<String, byte[]> compileInNewProcess(Map<String, String> sources)
             throws IOException, InterruptedException {
         Path directory = Files.createTempDirectory("mutant");
