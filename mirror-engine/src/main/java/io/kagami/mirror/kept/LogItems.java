@@ -100,9 +100,9 @@ record LogItems(MirrorContext mirror, ConfigSync configs) {
     private Item copy(LocalTopic topic, List<PartitionStatus> parts, SourceLoss loss, OnSource onSource) {
         boolean gone = onSource == OnSource.NOTHING || onSource == OnSource.OTHER;
         boolean recreated = gone ? onSource == OnSource.OTHER : loss == SourceLoss.RECREATED;
-        // A source whose offsets have decreased may have lost records without a recreation, so only an operator can
-        // decide.
-        boolean decreased = onSource == OnSource.SAME
+        // Decreased offsets can also mean that a source without topic IDs has lost records in a crash, so only an
+        // operator can decide.
+        boolean decreased = onSource != OnSource.NOTHING
                 && parts.stream().anyMatch(part -> hasError(part, StatusCode.SOURCE_OFFSET_DECREASED));
         Cause cause = recreated ? Cause.RECREATED : Cause.DELETED;
         String obstacle =

@@ -71,4 +71,7 @@ public interface DeletionCheck {
 
     /** For handed-over records that are not copied back yet. It saves nothing, and names the groups unless the deletion is ordinary. */
     CompletionStage<Optional<Mistake>> findMistakeInCopyBack(Deletion deletion);
+
+    /** Whether an ordinary purge of such records must be kept. */
+    CompletionStage<Boolean> keepsPurgeInCopyBack(Deletion deletion);
 }

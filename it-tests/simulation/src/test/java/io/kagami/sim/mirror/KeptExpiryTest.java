@@ -1,5 +1,8 @@
 package io.kagami.sim.mirror;
 
+import io.kagami.protocol.status.StatusCode;
+import org.apache.kafka.common.Uuid;
+import java.util.List;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -55,6 +58,26 @@ class KeptExpiryTest extends KeptScenarios {
             assertThat(world.ledger())
                     .extracting(LedgerEntry::kind)
                     .containsExactly(LedgerEntry.Kind.ACCEPTED, LedgerEntry.Kind.ACCEPTED);
+        });
+    }
+
+    @Test
+    void theLastRecordsThatASourceWithoutTopicIdsHasLostInACrashNeverExpire() {
+        MirrorWorld.simulate(created -> {
+            world = created;
+            world.configs.putAll(configs);
+            world.source.fetchVersion = 12;
+            world.source.create("t1", 1, Uuid.ZERO_UUID);
+append("t1", 10);
+world.startMirror();
+            world.awaitEqual();
+            world.run(10_000);
+            onSource("t1").crash(2);
+            awaitError("t1", StatusCode.SOURCE_OFFSET_DECREASED);
+            world.run(3 * RETENTION_MS);
+
+            assertThat(kept()).extracting(KeptItem::expiry).containsExactly(Expiry.NEVER);
+            assertThat(world.log("t1", 0).end()).isGreaterThan(onSource("t1").end);
         });
     }
 

@@ -1,5 +1,7 @@
 package io.kagami.sim.undo;
 
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import org.apache.kafka.common.protocol.Errors;
 import io.kagami.mirror.core.Permit;
 import io.kagami.sim.world.NodeFiles;
 import io.kagami.sim.fault.Health;
@@ -86,6 +88,12 @@ class KeptRangesTest {
 
     /** The topic is deleted, undone, and deleted again before any record has been mirrored back. */
     private static void loseDuringCopyBack(UndoWorld world) {
+        undoWithoutCopyBack(world);
+        world.deleteOnSource();
+        world.mirror.run(SYNCS_MS);
+    }
+
+    private static void undoWithoutCopyBack(UndoWorld world) {
         world.deleteOnSource();
         world.mirror.run(SYNCS_MS);
         world.simulated.onImage(image -> {
@@ -98,8 +106,6 @@ class KeptRangesTest {
         });
         ok(world.undo());
         world.mirror.run(3_000);
-        world.deleteOnSource();
-        world.mirror.run(SYNCS_MS);
     }
 
     private static Map<Long, SimpleRecord> on(UndoWorld world, Node node, Cause cause) {
@@ -170,6 +176,45 @@ class KeptRangesTest {
             world.source.logs(TOPIC).forEach(log -> log.hidden = 0);
             world.requireStandby();
             assertThat(world.simulated.kept().ranges()).isEmpty();
+        });
+    }
+
+    @Test
+    void aPurgeOfRecordsThatAreNotMirroredBackYetIsKept() {
+        UndoWorld.simulate(3, world -> {
+            world.mirrorTopic(Map.of());
+            Map<Long, SimpleRecord> before = world.onSource(0);
+            undoWithoutCopyBack(world);
+            long end = world.log(0).end;
+            world.source.groups.commit(GROUP, TOPIC, 0, end, -1);
+            world.mirror.run(SYNCS_MS);
+            assertThat(world.mirror.log(TOPIC, 0).end()).isZero();
+
+            world.source.logs(TOPIC).forEach(log -> log.hidden = 0);
+            world.log(0).trim(end);
+            world.log(0).trimEpochs();
+            world.mirror.await("the deletion", () -> world.mirror.log(TOPIC, 0).start() == end);
+            world.mirror.run(SYNCS_MS);
+
+            assertThat(listed(world, Cause.PURGED)).isEqualTo(before.size());
+            world.simulated.nodes().forEach(node -> assertThat(on(world, node, Cause.PURGED)).isEqualTo(before));
+        });
+    }
+
+    @Test
+    void anUndoIsRefusedUntilTheUpgradeIsComplete() {
+        beforeUpgrade(3, (world, upgrade) -> {
+            world.mirrorTopic(Map.of());
+            world.deleteOnSource();
+            world.mirror.run(SYNCS_MS);
+
+            MirrorResponse refused = world.undo();
+
+            assertThat(Errors.forCode(refused.errorCode())).isEqualTo(Errors.UNSUPPORTED_VERSION);
+            assertThat(world.source.topics).doesNotContainKey(TOPIC);
+            upgrade.run();
+            world.mirror.run(SYNCS_MS);
+            ok(world.undo());
         });
     }
 

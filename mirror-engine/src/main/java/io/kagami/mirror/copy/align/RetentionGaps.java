@@ -122,21 +122,38 @@ final class RetentionGaps {
             } else if (verdict != Verdict.DELETE) {
                 keepHandedOver(gap);
             } else {
-                unlessUnread(
-                        gap,
-                        handedOver,
-                        gap.sourceStart() > handedOver ? () -> loseRecords(gap.from(handedOver)) : follow);
+                Deletion deletion = new Deletion(gap.id(), 0, Math.min(gap.sourceStart(), handedOver), -1);
+                Runnable delete = gap.sourceStart() > handedOver ? () -> loseRecords(gap.from(handedOver)) : follow;
+                unlessUnread(gap, deletion, () -> unlessKept(gap, deletion, delete));
             }
         }));
     }
 
-    /** The topic keeps what its source deletes, so the log takes these records from the replicas that retain them. */
+    /** Once the log has the records again, their purge is kept like any other. */
+    private void unlessKept(Gap gap, Deletion deletion, Runnable delete) {
+        if (retained(gap).isEmpty()) {
+            delete.run();
+            return;
+        }
+        mirror.onLoop(
+                deletions.keepsPurgeInCopyBack(deletion),
+                gap.ifCurrent(keeps -> {
+                    if (keeps) {
+                        keepHandedOver(gap);
+                    } else {
+                        delete.run();
+                    }
+                }),
+                gap.ifCurrent(failure -> gap.retry().accept(Texts.reason(failure))));
+    }
+
+    private Optional<CopyBack> retained(Gap gap) {
+        return mirror.pushes().retained().pending(gap.id()).filter(found -> !found.holders().isEmpty());
+    }
+
+    /** The topic keeps what its source deletes, so the log takes these records from the range that retains them. */
     private void keepHandedOver(Gap gap) {
-        CopyBack copy = mirror.pushes()
-                .retained()
-                .pending(gap.id())
-                .filter(found -> !found.holders().isEmpty())
-                .orElse(null);
+        CopyBack copy = retained(gap).orElse(null);
         if (copy == null) {
             loseRecords(gap);
         } else if (Lifecycle.firstAlignment(gap.part().owner().state())) {
@@ -176,7 +193,7 @@ final class RetentionGaps {
     }
 
     /** A failover restores the handed-over records, so the partition halts if a group still needs them, or if that cannot be known. */
-    private void unlessUnread(Gap gap, long handedOver, Runnable delete) {
+    private void unlessUnread(Gap gap, Deletion deletion, Runnable delete) {
         Consumer<String> keep = reason -> {
             if (planner.permitted(gap.part(), Permit.TRUNCATE_LOCAL)) {
                 restart(gap);
@@ -185,7 +202,7 @@ final class RetentionGaps {
             }
         };
         mirror.onLoop(
-                deletions.findMistakeInCopyBack(new Deletion(gap.id(), 0, Math.min(gap.sourceStart(), handedOver), -1)),
+                deletions.findMistakeInCopyBack(deletion),
                 gap.ifCurrent(mistake -> mistake.map(Mistake::cause).ifPresentOrElse(keep, delete)),
                 gap.ifCurrent(failure -> keep.accept(Texts.reason(failure))));
     }

@@ -92,6 +92,11 @@ public final class DeletionReview implements DeletionCheck {
     }
 
     @Override
+    public CompletionStage<Boolean> keepsPurgeInCopyBack(Deletion deletion) {
+        return Flow.attempt(() -> new Review(deletion, true).keepsPurge());
+    }
+
+    @Override
     public CompletionStage<Optional<Mistake>> findMistake(Deletion deletion) {
         return Flow.attempt(() -> new Review(deletion, false).findMistake());
     }
@@ -307,20 +312,23 @@ public final class DeletionReview implements DeletionCheck {
          * Nothing tells an application's purge from a mistake, so both are kept. Without the source's configs, that would be true of retention too. On a
          * full disk, the records that are not mirrored yet need the space more.
          */
-        CompletableFuture<Void> keepPurge() {
+        CompletableFuture<Boolean> keepsPurge() {
             if (!mirror.config().salvage()
                     || !mirror.cluster().supports(Feature.FORMAT_11)
                     || endOffset <= startOffset
                     || isRepartitionTopic()
                     || configs.isDenied(id.topic())
                     || mirror.saved().lacksSpace()) {
-                return DONE;
+return CompletableFuture.completedFuture(false);
             }
             return losesRecordFrom(startOffset)
                     .thenCompose(loses -> loses && mirror.config().syncs().destructiveConfigs()
                             ? configs.read(List.of(id.topic())).thenCompose(fresh -> losesRecordFrom(startOffset))
-                            : CompletableFuture.completedFuture(loses))
-                    .thenCompose(loses -> !loses
+                            : CompletableFuture.completedFuture(loses));
+        }
+
+        CompletableFuture<Void> keepPurge() {
+            return keepsPurge().thenCompose(keeps -> !keeps
                             ? DONE
                             : flow.on(mirror.local().times(id, endOffset - 1))
                                     .thenCompose(times -> salvage(purgeWith(times.map(Times::firstMs).orElse(-1L))))

@@ -127,7 +127,9 @@ final class AlignmentFixture {
                         any -> completedFuture(mistake),
                         "findMistakeInCopyBack",
                         any -> completedFuture(mistake),
-                        "isPurgedByStreams",
+                        "keepsPurgeInCopyBack",
+any -> completedFuture(false),
+"isPurgedByStreams",
                         any -> completedFuture(false),
                         "isConsumed",
                         any -> completedFuture(true)));
