@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -121,6 +122,29 @@ public final class SalvageInventory {
             readers.remove(readers.keySet().iterator().next());
         }
         return batches;
+    }
+
+    /** The sizes of the journals in the file's directory. */
+    public Map<Path, Long> journals(SavedRange range) throws IOException {
+        Map<Path, Long> sizes = new TreeMap<>();
+        for (Path file : disk.list(range.file().getParent())) {
+            if (file.getFileName().toString().startsWith(JOURNAL)) {
+                sizes.put(file, disk.size(file));
+            }
+        }
+        return sizes;
+    }
+
+    public ByteBuffer readJournal(Path journal, long position, int bytes) throws IOException {
+        disk.requireSize(journal, position + bytes);
+        try (DiskFile in = disk.openReadOnly(journal, false)) {
+            return in.readUpTo(bytes, position);
+        }
+    }
+
+    /** Hides the file from {@code kagami salvage produce}. A {@link #delete} must follow. */
+    public void deleteOnly(SavedRange range) throws IOException {
+        disk.delete(range.file());
     }
 
     /** Deletes the file durably. The journals go with the last file that can be produced, and the directory with its last file. */

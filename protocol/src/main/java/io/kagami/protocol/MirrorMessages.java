@@ -9,6 +9,7 @@ import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.KeptItem;
+import io.kagami.protocol.status.ListedRange;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.MirrorOperation;
 import io.kagami.protocol.status.NodeScrub;
@@ -80,14 +81,16 @@ public final class MirrorMessages {
     }
 
     /** @param clusterId the receiver's; null while it has none, or if the sender is not authorized */
-    public record NodeMessagesResponse(short errorCode, @Nullable String errorMessage, @Nullable String clusterId)
-            implements ResponseBody {}
+    public record NodeMessagesResponse(
+            short errorCode,
+            @Nullable String errorMessage,
+            @Nullable String clusterId) implements ResponseBody {}
 
     /** @param mailbox the address that the sender has given to the other nodes */
     public record PollNodeMessagesRequest(@Nullable String clusterId, String mailbox, int maxWaitMs) implements Body {}
 
-    public record PollNodeMessagesResponse(short errorCode, @Nullable String errorMessage, List<NodeMessage> messages)
-            implements ResponseBody {}
+    public record PollNodeMessagesResponse(
+            short errorCode, @Nullable String errorMessage, List<NodeMessage> messages) implements ResponseBody {}
 
     /** @param kind as in NodeMessages */
     public record NodeMessage(short kind, ByteBuffer bytes) {}
@@ -122,7 +125,12 @@ public final class MirrorMessages {
             List<String> warnings) {}
 
     /** Both values of a secret are null. */
-    public record ConfigDiff(String key, Kind kind, boolean secret, @Nullable String before, @Nullable String after) {
+    public record ConfigDiff(
+            String key,
+            Kind kind,
+            boolean secret,
+            @Nullable String before,
+            @Nullable String after) {
         public enum Kind {
             UNKNOWN,
             ADDED,
@@ -386,8 +394,8 @@ public final class MirrorMessages {
     }
 
     /** @param operationId null for all running and recent operations, without their results */
-    public record DescribeMirrorOperationsRequest(String mirror, @Nullable String operationId)
-            implements MirrorRequest {}
+    public record DescribeMirrorOperationsRequest(
+            String mirror, @Nullable String operationId) implements MirrorRequest {}
 
     /** @param operations empty if the requested one is not known */
     public record DescribeMirrorOperationsResponse(
@@ -397,6 +405,44 @@ public final class MirrorMessages {
     public record ListKeptRecordsResponse(
             short errorCode, @Nullable String errorMessage, List<KeptItem> items, List<Notice> gaps)
             implements ResponseBody {}
+
+    /** @param ranges by their names; empty for all. Those that do not exist, or whose topic the client may not read, are left out. */
+    public record DescribeKeptRangesRequest(List<String> ranges) implements Body {}
+
+    public record DescribeKeptRangesResponse(
+            short errorCode, @Nullable String errorMessage, List<ListedRange> ranges) implements ResponseBody {}
+
+    /** Reads a range's batches from an offset of its partition, or its partition's journals from an offset of their log. */
+    public record ReadKeptRangeRequest(String range, long offset) implements Body {}
+
+    /**
+     * @param batches have only records of the range's present offsets, and markers; they can be empty before the end
+     * @param nextOffset -1 at the end
+     */
+    public record ReadKeptRangeResponse(
+            short errorCode, @Nullable String errorMessage, ByteBuffer batches, long nextOffset)
+            implements ResponseBody {
+        public ReadKeptRangeResponse {
+            batches = batches == null ? ByteBuffer.allocate(0) : batches;
+        }
+    }
+
+    /**
+     * Bytes of a journal of {@code kagami salvage produce}. They replace all that it had from the position on.
+     *
+     * @param offset in the log that has all journals of a partition's ranges
+     * @param journal {@code TARGET_TOPIC/NAME}, or {@code /VERSION/NAME} for an imported file
+     */
+    public record JournalPiece(long offset, long ageMs, String journal, long position, ByteBuffer bytes) {}
+
+    /** @param endOffset of the log, which the pieces may not reach yet */
+    public record ReadProduceJournalsResponse(
+            short errorCode, @Nullable String errorMessage, List<JournalPiece> pieces, long endOffset)
+            implements ResponseBody {}
+
+    /** Appends a {@link JournalPiece}. It fails with PRODUCER_FENCED unless the log ends at the offset, or has this piece there. */
+    public record WriteProduceJournalRequest(String range, long offset, String journal, long position, ByteBuffer bytes)
+            implements Body {}
 
     public record ListClusterMirrorsRequest() implements Body {}
 
@@ -506,8 +552,10 @@ public final class MirrorMessages {
     }
 
     public record ImportUsersResponse(
-            short errorCode, @Nullable String errorMessage, List<ImportedUser> users, @Tag(0) List<Notice> notices)
-            implements ResponseBody {
+            short errorCode,
+            @Nullable String errorMessage,
+            List<ImportedUser> users,
+            @Tag(0) List<Notice> notices) implements ResponseBody {
         public ImportUsersResponse(short errorCode, String errorMessage, List<ImportedUser> users) {
             this(errorCode, errorMessage, users, List.of());
         }
@@ -578,7 +626,11 @@ public final class MirrorMessages {
 
     /** @param epoch the state epoch, or leader epoch, that there is now; -1 with an error */
     public record PartitionEpoch(
-            Uuid topicId, int partition, short errorCode, @Nullable String errorMessage, int epoch) {}
+            Uuid topicId,
+            int partition,
+            short errorCode,
+            @Nullable String errorMessage,
+            int epoch) {}
 
     /** Where mirrors from a cluster were stopped last. */
     public record ReadMirrorOffsetsRequest(String sourceClusterId, List<Uuid> topicIds) implements Body {}
@@ -783,7 +835,11 @@ public final class MirrorMessages {
      * @param notice null from a release without status codes
      */
     public record MirrorFinding(
-            Severity severity, String kind, @Nullable String topic, String text, @Tag(0) Notice notice) {
+            Severity severity,
+            String kind,
+            @Nullable String topic,
+            String text,
+            @Tag(0) Notice notice) {
         public boolean is(FindingKind other) {
             return kind.equals(other.name());
         }
@@ -867,7 +923,12 @@ public final class MirrorMessages {
      * @param localBytes the part of the bytes that its local retention would keep on disk, or -1 if unknown; null unless it would be created and offload
      */
     public record PlannedTopic(
-            String topic, String action, int partitions, long bytes, String detail, @Tag(0) Long localBytes) {
+            String topic,
+            String action,
+            int partitions,
+            long bytes,
+            String detail,
+            @Tag(0) Long localBytes) {
         public PlannedTopic(String topic, String action, int partitions, long bytes, String detail) {
             this(topic, action, partitions, bytes, detail, null);
         }
@@ -1046,7 +1107,8 @@ public final class MirrorMessages {
     public record ReplicaFinding(int broker, boolean differs, long offset, String text) {}
 
     /** Number of entries of one kind in the loss ledger. */
-    public record MirrorLoss(String kind, long entries, @Tag(0) long acknowledged) {
+    public record MirrorLoss(
+            String kind, long entries, @Tag(0) long acknowledged) {
         public long unacknowledged() {
             return Math.max(0, entries - acknowledged);
         }

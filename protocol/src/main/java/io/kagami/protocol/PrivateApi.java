@@ -12,6 +12,8 @@ import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.DescribeKeptRangesRequest;
+import io.kagami.protocol.MirrorMessages.DescribeKeptRangesResponse;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsResponse;
 import io.kagami.protocol.MirrorMessages.ImportUsersRequest;
@@ -30,18 +32,22 @@ import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.PollNodeMessagesRequest;
 import io.kagami.protocol.MirrorMessages.PollNodeMessagesResponse;
+import io.kagami.protocol.MirrorMessages.ReadKeptRangeRequest;
+import io.kagami.protocol.MirrorMessages.ReadKeptRangeResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorStatesRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorStatesResponse;
+import io.kagami.protocol.MirrorMessages.ReadProduceJournalsResponse;
 import io.kagami.protocol.MirrorMessages.ScrubRequest;
 import io.kagami.protocol.MirrorMessages.ScrubResponse;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
 import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
+import io.kagami.protocol.MirrorMessages.WriteProduceJournalRequest;
 import java.util.Locale;
 
 /** Kagami's own APIs, each with its key, latest version, request and response. Keys are consecutive, and all versions are flexible. */
@@ -90,7 +96,11 @@ public enum PrivateApi {
     IMPORT_USERS(10033, 0, ImportUsersRequest.class, ImportUsersResponse.class),
     UNDO_MIRROR_TOPICS(10034, 0, MirrorTopicsRequest.class, MirrorResponse.class),
     LIST_KEPT_RECORDS(10035, 0, MirrorTopicsRequest.class, ListKeptRecordsResponse.class),
-    ACCEPT_MIRROR_TOPICS(10036, 0, MirrorTopicsRequest.class, MirrorResponse.class);
+    ACCEPT_MIRROR_TOPICS(10036, 0, MirrorTopicsRequest.class, MirrorResponse.class),
+    DESCRIBE_KEPT_RANGES(10037, 0, DescribeKeptRangesRequest.class, DescribeKeptRangesResponse.class),
+    READ_KEPT_RANGE(10038, 0, ReadKeptRangeRequest.class, ReadKeptRangeResponse.class),
+    READ_PRODUCE_JOURNALS(10039, 0, ReadKeptRangeRequest.class, ReadProduceJournalsResponse.class),
+    WRITE_PRODUCE_JOURNAL(10040, 0, WriteProduceJournalRequest.class, MirrorResponse.class);
 
     private static final PrivateApi[] VALUES = values();
 

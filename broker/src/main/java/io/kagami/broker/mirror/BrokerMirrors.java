@@ -1,6 +1,5 @@
 package io.kagami.broker.mirror;
 
-import io.kagami.broker.mirror.kept.NodeKeptRanges;
 import io.kagami.broker.group.CoordinatorGroups;
 import io.kagami.broker.group.OffsetsTopic;
 import io.kagami.broker.group.core.offsets.OffsetRetention;
@@ -12,6 +11,7 @@ import io.kagami.broker.metadata.core.PartitionId;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.broker.mirror.api.CommandTable;
 import io.kagami.broker.mirror.api.InspectionHandler;
+import io.kagami.broker.mirror.api.KeptRangeHandler;
 import io.kagami.broker.mirror.api.LedgerHandler;
 import io.kagami.broker.mirror.api.LoginCheck;
 import io.kagami.broker.mirror.api.MirrorHandler;
@@ -19,6 +19,7 @@ import io.kagami.broker.mirror.api.PushHandler;
 import io.kagami.broker.mirror.api.ScrubHandler;
 import io.kagami.broker.mirror.api.StateHandler;
 import io.kagami.broker.mirror.api.VersionHandler;
+import io.kagami.broker.mirror.kept.NodeKeptRanges;
 import io.kagami.broker.mirror.ledger.KnownDamage;
 import io.kagami.broker.mirror.ledger.LedgerStore;
 import io.kagami.broker.mirror.ports.ClusterGroups;
@@ -26,9 +27,6 @@ import io.kagami.broker.mirror.ports.ClusterPushes;
 import io.kagami.broker.mirror.ports.CoordinatorRecords;
 import io.kagami.broker.mirror.ports.LocalBroker;
 import io.kagami.broker.mirror.ports.MirrorChanges;
-
-
-import io.kagami.broker.mirror.kept.OffloadedRanges;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.mirror.state.StateStore;
 import io.kagami.broker.mirror.verify.FindingReview;
@@ -62,7 +60,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -98,10 +95,11 @@ public final class BrokerMirrors implements AutoCloseable {
     private final StateStore states;
     private final LocalBroker local;
     private final LedgerStore ledger;
+    private final KeptRangeHandler ranges;
     private final ClusterGroups groups;
     private final MirrorChanges changes;
     private final RunningMirrors engine;
-    
+
     private final ClusterPushes pushes;
     private final Inspections inspections;
     private final RecordVerifier verifier;
@@ -128,12 +126,13 @@ public final class BrokerMirrors implements AutoCloseable {
         InternalTopic stateTopic = InternalTopic.states(cluster, options.statePartitions(), options.stateReplicas());
         InternalTopic ledgerTopic = InternalTopic.ledger(cluster, options.stateReplicas());
         this.internalTopics = List.of(stateTopic, ledgerTopic);
-        
+
         this.states = new StateStore(node, stateTopic);
         states.start();
         this.ledger = new LedgerStore(node, ledgerTopic, nodes, registry);
         ledger.start();
- kept.start(ledger);
+        kept.start(ledger);
+        this.ranges = new KeptRangeHandler(kept.reads(), kept.journals());
         this.clock = node.clock();
         this.changes = new MirrorChanges(cluster, node.clock(), later);
         this.local = new LocalBroker(cluster, partitions, kept, changes);
@@ -210,12 +209,11 @@ public final class BrokerMirrors implements AutoCloseable {
             return CompletableFuture.failedFuture(new Refused(
                     Errors.UNSUPPORTED_VERSION.code(), "the ledger records lost ranges once all nodes are upgraded"));
         }
-        CompletionStage<Void> rewritten =
-                switch (lost.topic()) {
-                    case OwnTopics.MIRROR_STATE -> states.rewrite(lost.partition());
-                    case OffsetsTopic.NAME -> groups.rewrite(lost.partition());
-                    default -> CompletableFuture.completedFuture(null);
-                };
+        CompletionStage<Void> rewritten = switch (lost.topic()) {
+            case OwnTopics.MIRROR_STATE -> states.rewrite(lost.partition());
+            case OffsetsTopic.NAME -> groups.rewrite(lost.partition());
+            default -> CompletableFuture.completedFuture(null);
+        };
         return rewritten.thenCompose(done -> damage().record(lost));
     }
 
@@ -344,6 +342,7 @@ public final class BrokerMirrors implements AutoCloseable {
                         scrubs,
                         verifications::verify),
                 new LedgerHandler(cluster, ledger),
+                ranges,
                 new StateHandler(cluster, states, local),
                 scrubs,
                 versions,
@@ -356,7 +355,7 @@ public final class BrokerMirrors implements AutoCloseable {
         closed = true;
         engine.close();
         changes.close();
-        
+
         pushes.close();
         review.close();
         verifier.close();

@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.zip.CRC32C;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.header.Header;
@@ -26,6 +28,10 @@ public final class BatchBuilder {
 
     private final Compression compression;
     private final List<SimpleRecord> records = new ArrayList<>();
+
+    /** By the index of a record, the offset of one that keeps its own. */
+    private final Map<Integer, Long> offsets = new HashMap<>();
+
     private long baseOffset;
     private int leaderEpoch = RecordBatch.NO_PARTITION_LEADER_EPOCH;
     private long producerId = RecordBatch.NO_PRODUCER_ID;
@@ -84,6 +90,12 @@ public final class BatchBuilder {
         return this;
     }
 
+    /** The record keeps its offset, which must be the base offset or above that of its predecessor. */
+    BatchBuilder append(RecordView record) {
+        offsets.put(records.size(), record.offset());
+        return append(record.timestamp(), record.key(), record.value(), record.headers());
+    }
+
     static Header[] headers(List<RecordHeader> headers) {
         return headers.stream()
                 .map(header -> new org.apache.kafka.common.header.internals.RecordHeader(
@@ -116,9 +128,10 @@ public final class BatchBuilder {
                 leaderEpoch,
                 Integer.MAX_VALUE)) {
             long offset = baseOffset;
-            for (SimpleRecord record : records) {
+            for (int i = 0; i < records.size(); i++) {
+                offset = offsets.isEmpty() ? offset : offsets.getOrDefault(i, offset);
                 // unchecked, because control batches may carry types that the library does not know
-                builder.appendUncheckedWithOffset(offset++, record);
+                builder.appendUncheckedWithOffset(offset++, records.get(i));
             }
             ByteBuffer batch = builder.build().buffer().slice();
             return unsequenced ? withSequence(batch, RecordBatch.NO_SEQUENCE) : batch;

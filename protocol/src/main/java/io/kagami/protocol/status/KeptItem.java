@@ -1,6 +1,7 @@
 package io.kagami.protocol.status;
 
 import io.kagami.protocol.Layout;
+import io.kagami.protocol.records.KeptId;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -43,8 +44,8 @@ public record KeptItem(
         /** The log that a retention gap has emptied, if no group needed it. */
         BEFORE_GAP("removed at a retention gap"),
         UNREAD_DELETED("deleted before they were read"),
- /** By a DeleteRecords that has passed no group. */
- PURGED("purged on the source"),
+        /** By a DeleteRecords that has passed no group. */
+        PURGED("purged on the source"),
         SOURCE_TRUNCATED("lost in an election on the source"),
         /** By a restore, a recopy or a consistent failover. */
         DISCARDED("truncated by a command"),
@@ -53,7 +54,7 @@ public record KeptItem(
         DAMAGE("damaged or invalid"),
         UNRECORDED("saved without a ledger entry"),
         /** They were not copied back, and the source may have lost them. */
- HANDOVER("handed over, and not mirrored back"),
+        HANDOVER("handed over, and not mirrored back"),
         UNKNOWN("kept by a later release", "removes the records");
 
         private final String text;
@@ -77,6 +78,11 @@ public record KeptItem(
             return this == UNREAD_DELETED || this == PURGED;
         }
 
+        /** Whether the records are still in the topic's log. Such items of one topic overlap, so they are accepted together. */
+        public boolean isInLog() {
+            return compareTo(UNDOING) <= 0;
+        }
+
         /** What an accept does. */
         public String effect() {
             return effect;
@@ -95,6 +101,13 @@ public record KeptItem(
         /** The mirror has no {@code kept.retention.ms}, or such an item never expires. */
         NEVER,
         UNKNOWN
+    }
+
+    /** The kept ranges among its parts. */
+    public List<KeptId> ranges() {
+        return ids.stream()
+                .flatMap(id -> KeptId.parse(id.substring(id.lastIndexOf('/') + 1)).stream())
+                .toList();
     }
 
     public KeptItem withoutIds() {

@@ -3,14 +3,18 @@ package io.kagami.broker.mirror.api;
 import io.kagami.broker.metadata.Cluster;
 import io.kagami.broker.metadata.CurrentImage;
 import io.kagami.broker.metadata.core.ClusterImage;
+import io.kagami.broker.metadata.core.KeptLogs;
 import io.kagami.broker.network.Session;
 import io.kagami.broker.network.api.Handler;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.DescribeKeptRangesRequest;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.MirrorRequest;
+import io.kagami.protocol.MirrorMessages.ReadKeptRangeRequest;
+import io.kagami.protocol.MirrorMessages.WriteProduceJournalRequest;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.Request;
 import java.util.List;
@@ -42,6 +46,8 @@ final class CatchUpHandler implements Handler {
         Body body = ((PrivateMessage) request.body()).body();
         boolean mayBeStale = body instanceof DeleteClusterMirrorRequest
                 || body instanceof ListClusterMirrorsRequest
+                || body instanceof DescribeKeptRangesRequest
+                || lacksRange(body, image)
                 || !image.mirrors().keySet().containsAll(named(body));
         CompletionStage<?> caughtUp = mayBeStale && cluster.quorum().problem().isEmpty()
                 ? currentImage.get()
@@ -53,6 +59,20 @@ final class CatchUpHandler implements Handler {
                     return handler.handle(request, session);
                 })
                 .thenCompose(response -> response);
+    }
+
+    private static boolean lacksRange(Body body, ClusterImage image) {
+        return switch (body) {
+            case ReadKeptRangeRequest read ->
+                KeptLogs.find(image, read.range())
+                        .filter(range -> read.offset() < range.toOffset())
+                        .isEmpty();
+            case WriteProduceJournalRequest write ->
+                KeptLogs.find(image, write.range())
+                        .filter(range -> !range.isEmpty())
+                        .isEmpty();
+            default -> false;
+        };
     }
 
     private static List<String> named(Body body) {

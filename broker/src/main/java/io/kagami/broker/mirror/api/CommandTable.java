@@ -25,16 +25,19 @@ import io.kagami.protocol.MirrorMessages.BumpLeaderEpochsRequest;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.DescribeKeptRangesRequest;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsRequest;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.NodeVersionsRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.ReadKeptRangeRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorStatesRequest;
 import io.kagami.protocol.MirrorMessages.ScrubRequest;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
 import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
+import io.kagami.protocol.MirrorMessages.WriteProduceJournalRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.codec.PrivateMessages;
@@ -57,6 +60,7 @@ public final class CommandTable {
             PushHandler pushes,
             InspectionHandler inspections,
             LedgerHandler ledger,
+            KeptRangeHandler ranges,
             StateHandler states,
             ScrubHandler scrubs,
             VersionHandler versions,
@@ -131,6 +135,32 @@ public final class CommandTable {
                         withAccess(
                                 MirrorTopicsRequest.class,
                                 (request, access) -> to.mirrors.kept().accept(request, access)));
+            case DESCRIBE_KEPT_RANGES ->
+                caughtUp(
+                        Guard.IN_HANDLER,
+                        NOT_AUDITED,
+                        withAccess(
+                                DescribeKeptRangesRequest.class,
+                                (request, access) -> to.ranges.describe(request, access)));
+            case READ_KEPT_RANGE ->
+                caughtUp(
+                        Guard.IN_HANDLER,
+                        NOT_AUDITED,
+                        withAccess(ReadKeptRangeRequest.class, (request, access) -> to.ranges.read(request, access)));
+            case READ_PRODUCE_JOURNALS ->
+                caughtUp(
+                        Guard.IN_HANDLER,
+                        NOT_AUDITED,
+                        withAccess(
+                                ReadKeptRangeRequest.class,
+                                (request, access) -> to.ranges.readJournals(request, access)));
+            case WRITE_PRODUCE_JOURNAL ->
+                caughtUp(
+                        Guard.IN_HANDLER,
+                        NOT_AUDITED,
+                        withAccess(
+                                WriteProduceJournalRequest.class,
+                                (request, access) -> to.ranges.writeJournal(request, access)));
             case FORWARD_MIRROR_TOPICS ->
                 watched(onMirror(ALTER), "mirror.forward", on(MirrorTopicsRequest.class, to.mirrors::forward));
             case SALVAGE_MIRROR_TOPICS ->

@@ -1,18 +1,16 @@
 package io.kagami.broker.mirror.kept;
 
-import io.kagami.mirror.Failpoint;
-import io.kagami.log.core.BatchHeader;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.broker.metadata.Cluster;
-import io.kagami.broker.metadata.core.BrokerImage;
 import io.kagami.broker.metadata.core.TopicImage;
 import io.kagami.log.SavedRange;
+import io.kagami.log.core.BatchHeader;
+import io.kagami.mirror.Failpoint;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.kept.core.FileRules;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.KeptRange.Purpose;
 import io.kagami.mirror.ports.LossLedger;
 import io.kagami.mirror.ports.LossLedger.FileEntry;
@@ -23,14 +21,10 @@ import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.records.PinnedRange;
 import io.kagami.protocol.status.KeptItem.Cause;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -59,6 +53,7 @@ final class FileImport {
     private final NodeSavedRanges files;
     private final RangeWriter writer;
     private final LossLedger ledger;
+    private final JournalImport journals;
 
     /** By path, the pass that first found it. */
     private final Map<String, Long> found = new ConcurrentHashMap<>();
@@ -71,7 +66,8 @@ final class FileImport {
     private boolean requested;
     private boolean closed;
 
-    FileImport(Cluster cluster, NodeSavedRanges files, RangeWriter writer, LossLedger ledger) {
+    FileImport(Cluster cluster, NodeSavedRanges files, RangeWriter writer, LossLedger ledger, JournalImport journals) {
+        this.journals = journals;
         this.cluster = cluster;
         this.files = files;
         this.writer = writer;
@@ -179,9 +175,10 @@ final class FileImport {
             return stay(file);
         }
         long passes = cause == Cause.HANDOVER
-                ? (long) PASSES_PER_NODE * cluster.image().brokers().active().stream()
-                        .filter(node -> node.id() < cluster.nodeId())
-                        .count()
+                ? (long) PASSES_PER_NODE
+                        * cluster.image().brokers().active().stream()
+                                .filter(node -> node.id() < cluster.nodeId())
+                                .count()
                 : cause == Cause.UNRECORDED ? PASSES_WITHOUT_ENTRY : 0;
         if (pass - found.get(file.path()) < passes) {
             return completedFuture(null);
@@ -196,17 +193,27 @@ final class FileImport {
                 reason == SavedRange.Reason.DUPLICATE ? Purpose.DUPLICATE : Purpose.of(cause),
                 file.fromOffset(),
                 file.toOffset());
-        return files.pinOf(file).thenCompose(pinned -> importFile(file, request, pinned));
+        // The journals go first, because the range can be produced as soon as it exists.
+        return journals.copy(file, request.origin())
+                .thenCompose(copied -> files.pinOf(file))
+                .thenCompose(pinned -> importFile(file, request, pinned));
     }
 
     private CompletionStage<Void> importFile(Located file, RangeWriter.Request request, Optional<PinnedRange> pinned) {
         Batches batches = Batches.of(
                 offset -> files.read(file.path(), offset).toCompletableFuture().join());
-        return (pinned.isPresent() ? completedFuture(true) : files.read(file.path(), 0).thenApply(first -> isInRange(first, file)))
+        return (pinned.isPresent()
+                        ? completedFuture(true)
+                        : files.read(file.path(), 0).thenApply(first -> isInRange(first, file)))
                 .thenCompose(fits -> !fits
                         ? stay(file)
                         : writer.keep(request, batches, pinned)
-                                .thenCompose(kept -> kept.isEmpty() ? stay(file) : finish(file, kept.get().path())));
+                                .thenCompose(kept -> kept.isEmpty()
+                                        ? stay(file)
+                                        : finish(
+                                                file,
+                                                request.origin(),
+                                                kept.get().path())));
     }
 
     /** A quarantined batch can have a wrong base offset. */
@@ -221,14 +228,18 @@ final class FileImport {
         return completedFuture(null);
     }
 
-    private CompletionStage<Void> finish(Located file, String id) {
+    private CompletionStage<Void> finish(Located file, MirrorPartition origin, String id) {
         Failpoint.reached("kept:imported");
-        return files.forget(file).thenRun(() -> {
-            found.remove(file.path());
-            LOG.atInfo()
-                    .addKeyValue("file", file.path())
-                    .addKeyValue("range", id)
-                    .log("A salvage file has become a replicated range");
-        });
+        // A running command stops when its file is gone, so the second copy has its last write.
+        return files.deleteOnly(file)
+                .thenCompose(deleted -> journals.copy(file, origin))
+                .thenCompose(copied -> files.forget(file))
+                .thenRun(() -> {
+                    found.remove(file.path());
+                    LOG.atInfo()
+                            .addKeyValue("file", file.path())
+                            .addKeyValue("range", id)
+                            .log("A salvage file has become a replicated range");
+                });
     }
 }

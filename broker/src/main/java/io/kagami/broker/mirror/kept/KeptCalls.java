@@ -23,4 +23,7 @@ public interface KeptCalls {
 
     /** Verified batches from the one that contains the offset, or the first after it. The buffer is empty at the log's end. */
     CompletionStage<ByteBuffer> read(String range, long offset);
+
+    /** Appends one batch of the {@link ProduceJournals} in the leader's epoch, and waits as {@link #commit} does. */
+    CompletionStage<Void> appendOwn(String range, long expectedEndOffset, ByteBuffer batch);
 }

@@ -1,7 +1,5 @@
 package io.kagami.broker.mirror.kept;
 
-import io.kagami.log.core.BatchHeader;
-import io.kagami.protocol.Causes;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.broker.metadata.Cluster;
@@ -11,11 +9,13 @@ import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.log.LogView;
 import io.kagami.log.StorageFault;
+import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.KeptRange.Purpose;
 import io.kagami.mirror.ports.KeptRange.Tally;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.records.PinnedRange;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -38,8 +38,12 @@ record KeptLeader(Cluster cluster, Partitions partitions, KeptStore store, Execu
     /** A larger range is counted later, so that nothing waits for it. */
     private static final long COUNTED_BYTES_MAX = 16 << 20;
 
+    private static final int LEADER_EPOCH_AT = 12;
+
     Optional<Partition> led(String range) {
-        return partitions.get(KeptLogs.topicOf(range), 0).filter(log -> log.settled() && log.mode() != Partition.Mode.OFFLINE);
+        return partitions
+                .get(KeptLogs.topicOf(range), 0)
+                .filter(log -> log.settled() && log.mode() != Partition.Mode.OFFLINE);
     }
 
     private <T> CompletableFuture<T> on(String range, Function<Partition, CompletionStage<T>> work) {
@@ -70,11 +74,13 @@ record KeptLeader(Cluster cluster, Partitions partitions, KeptStore store, Execu
     @Override
     public CompletionStage<End> append(String range, long expectedEndOffset, ByteBuffer batches, long removedOffset) {
         int epoch = BatchHeader.maxLeaderEpoch(batches);
-        return on(range, log -> (epoch <= log.leaderEpoch()
-                        ? completedFuture(null)
-                        : cluster.propose(new LeaderEpochRaised(log.topicId(), 0, epoch)))
-                .thenCompose(raised -> log.appendKept(expectedEndOffset, batches.duplicate(), removedOffset))
-                .thenApply(appended -> endOf(log.view())));
+        return on(
+                range,
+                log -> (epoch <= log.leaderEpoch()
+                                ? completedFuture(null)
+                                : cluster.propose(new LeaderEpochRaised(log.topicId(), 0, epoch)))
+                        .thenCompose(raised -> log.appendKept(expectedEndOffset, batches.duplicate(), removedOffset))
+                        .thenApply(appended -> endOf(log.view())));
     }
 
     @Override
@@ -86,7 +92,8 @@ record KeptLeader(Cluster cluster, Partitions partitions, KeptStore store, Execu
                     .thenCompose(flushed -> log.committed(tenure, endOffset, COMMIT_TIMEOUT_MS))
                     .thenCompose(committed -> {
                         KeptRange before = store.find(name).orElseThrow(() -> KeptStore.gone(name));
-                        long pinnedEnd = before.pinned().map(PinnedRange::toOffset).orElse(0L);
+                        long pinnedEnd =
+                                before.pinned().map(PinnedRange::toOffset).orElse(0L);
                         long reached = Math.min(toOffset, Math.max(endOffset, pinnedEnd));
                         // The owner is about to remove or restore the records, and nobody lists them meanwhile.
                         long bytesMax = !before.purpose().isOwned() ? COUNTED_BYTES_MAX : 0;
@@ -94,7 +101,8 @@ record KeptLeader(Cluster cluster, Partitions partitions, KeptStore store, Execu
                                 ? completedFuture(null)
                                 : count(log, before.upTo(reached, before.tally()), bytesMax)
                                         .thenCompose(tally -> store.change(
-                                                name, now -> Optional.of(grown(now, before, reached, tally, lifetimeMs))));
+                                                name,
+                                                now -> Optional.of(grown(now, before, reached, tally, lifetimeMs))));
                     })
                     .thenRun(() -> store.find(name).orElseThrow(() -> KeptStore.gone(name)));
         });
@@ -106,7 +114,8 @@ record KeptLeader(Cluster cluster, Partitions partitions, KeptStore store, Execu
         return toOffset <= now.toOffset()
                 ? now
                 : now.upTo(toOffset, now.fromOffset() == counted.fromOffset() ? tally : now.tally())
-                        .with(new Purpose(old.cause(), old.owner(), Math.max(old.lifetimeMs(), lifetimeMs), old.bytesMax()));
+                        .with(new Purpose(
+                                old.cause(), old.owner(), Math.max(old.lifetimeMs(), lifetimeMs), old.bytesMax()));
     }
 
     /** Continues the range's tally over at most so many bytes. */
@@ -120,12 +129,29 @@ record KeptLeader(Cluster cluster, Partitions partitions, KeptStore store, Execu
         return on(name, log -> {
             KeptRange range = store.find(name).orElseThrow(() -> KeptStore.gone(name));
             LogView view = log.view();
-            if (view.endOffset() < range.toOffset() && range.logFromOffset() < range.toOffset() && offset >= view.endOffset()) {
+            if (view.endOffset() < range.toOffset()
+                    && range.logFromOffset() < range.toOffset()
+                    && offset >= view.endOffset()) {
                 throw new Refused(
                         Errors.KAFKA_STORAGE_ERROR.code(),
-                        "all replicas of the kept range " + name + " have lost its offsets from " + view.endOffset() + " on");
+                        "all replicas of the kept range " + name + " have lost its offsets from " + view.endOffset()
+                                + " on");
             }
             return CompletableFuture.supplyAsync(() -> Batches.readLog(view, offset, view.endOffset()), readers);
+        });
+    }
+
+    /** Unlike those of a range, these batches can differ between two leaders, which only their epochs show. */
+    @Override
+    public CompletionStage<Void> appendOwn(String name, long expectedEndOffset, ByteBuffer batch) {
+        return on(name, log -> {
+            int tenure = log.tenure();
+            ByteBuffer own = ByteBuffer.allocate(batch.remaining())
+                    .put(batch.duplicate())
+                    .flip();
+            return log.appendKept(expectedEndOffset, own.putInt(LEADER_EPOCH_AT, log.leaderEpoch()), 0)
+                    .thenCompose(appended -> log.force())
+                    .thenCompose(flushed -> log.committed(tenure, expectedEndOffset + 1, COMMIT_TIMEOUT_MS));
         });
     }
 }

@@ -10,8 +10,8 @@ import io.kagami.broker.metadata.core.PartitionImage;
 import io.kagami.broker.metadata.core.ReplicationChange;
 import io.kagami.broker.partition.Partition;
 import io.kagami.log.clean.core.SegmentFacts;
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.KeptRange;
 import java.util.HashMap;
 import java.util.List;
@@ -114,14 +114,15 @@ final class KeptUpkeep {
     }
 
     private CompletionStage<?> tendLog(ClusterImage image, KeptRange range, Partition log, long stillRounds) {
-        if (range.isEmpty()) {
+        if (range.isEmpty() && !ProduceJournals.isNeeded(range, image)) {
             return stillRounds < ABANDONED_ROUNDS ? completedFuture(null) : replace(range, Optional.empty());
         }
         List<SegmentFacts> segments = log.view().facts();
         long first = Math.min(range.logFromOffset(), log.highWatermark());
         if (range.shortened()
                 && log.view().startOffset() < first
-                && (!log.view().evicted().isEmpty() || (segments.size() > 1 && segments.get(1).baseOffset() <= first))) {
+                && (!log.view().evicted().isEmpty()
+                        || (segments.size() > 1 && segments.get(1).baseOffset() <= first))) {
             return log.deleteRecords(first);
         }
         Optional<List<Integer>> replicas = wantedReplicas(image, range);
@@ -130,7 +131,8 @@ final class KeptUpkeep {
                     .propose(new ReplicationChange.PartitionsReassigned(List.of(
                             new ReplicationChange.Reassignment(new PartitionId(log.topicId(), 0), replicas.get()))));
         }
-        boolean due = !range.isCounted() && range.logFromOffset() <= range.tally().countedOffset();
+        boolean due =
+                !range.isCounted() && range.logFromOffset() <= range.tally().countedOffset();
         if (due && (stillRounds > 0 || !range.purpose().isOwned()) && counting.tryAcquire()) {
             return Flow.attempt(() -> leader.count(log, range, COUNTED_BYTES_MAX))
                     .whenComplete((tally, failure) -> counting.release())
@@ -145,8 +147,7 @@ final class KeptUpkeep {
 
     /** No tool lists the range's topic, so it follows the reassignments of its origin, or those of the ledger once its origin is deleted. */
     private static Optional<List<Integer>> wantedReplicas(ClusterImage image, KeptRange range) {
-        PartitionImage own =
-                KeptLogs.topic(image, range.name()).orElseThrow().partition(0);
+        PartitionImage own = KeptLogs.topic(image, range.name()).orElseThrow().partition(0);
         return image.partition(KeptStore.idOf(range.origin()))
                 .or(() -> Optional.ofNullable(image.topics().get(OwnTopics.MIRROR_LEDGER))
                         .map(ledger -> ledger.partition(0)))

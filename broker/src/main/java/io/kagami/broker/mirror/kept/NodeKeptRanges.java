@@ -1,10 +1,5 @@
 package io.kagami.broker.mirror.kept;
 
-import org.apache.kafka.common.protocol.Errors;
-import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.protocol.Causes;
-import static java.util.concurrent.CompletableFuture.completedFuture;
-
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.partition.Partition;
 import io.kagami.log.LogDirectories;
@@ -13,9 +8,11 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.KeptRange.Purpose;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LossLedger;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SavedRanges;
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.ledger.Salvaged;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
@@ -27,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,7 +66,8 @@ public final class NodeKeptRanges implements AutoCloseable {
     }
 
     public void start(LossLedger ledger) {
-        imports = Optional.of(new FileImport(node.cluster(), files, writer, ledger));
+        imports = Optional.of(
+                new FileImport(node.cluster(), files, writer, ledger, new JournalImport(files, journals(), writers)));
         importSoon();
         node.cluster().listen((before, after) -> {
             if (after.topicIndex().hasKeptRanges() && tending.compareAndSet(false, true)) {
@@ -92,6 +91,14 @@ public final class NodeKeptRanges implements AutoCloseable {
         return store;
     }
 
+    public KeptReads reads() {
+        return new KeptReads(store, readers);
+    }
+
+    public ProduceJournals journals() {
+        return new ProduceJournals(writer);
+    }
+
     public SavedRanges port() {
         return new ClusterSavedRanges(node, store);
     }
@@ -112,14 +119,19 @@ public final class NodeKeptRanges implements AutoCloseable {
                         ? save(log, from, to)
                         : CompletableFuture.failedFuture(failure));
         boolean failingOver = purpose.cause() == Cause.DISCARDED
-                && node.cluster().image().topic(origin.topicId()).filter(topic -> topic.stopping()).isPresent();
+                && node.cluster()
+                        .image()
+                        .topic(origin.topicId())
+                        .filter(topic -> topic.stopping())
+                        .isPresent();
         return !failingOver
                 ? kept
                 : Tasks.orTimeout(kept.copy(), FAILOVER_WAIT_MS).exceptionallyCompose(failure -> {
                     LOG.atWarn()
                             .addKeyValue("partition", origin)
                             .addKeyValue("reason", Texts.reason(failure))
-                            .log("The records beyond the cut cannot be replicated now, so they are saved on this node first");
+                            .log(
+                                    "The records beyond the cut cannot be replicated now, so they are saved on this node first");
                     return save(log, from, to);
                 });
     }

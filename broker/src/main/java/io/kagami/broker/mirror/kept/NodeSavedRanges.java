@@ -21,6 +21,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -120,6 +121,23 @@ final class NodeSavedRanges implements SavedRangeCalls, AutoCloseable {
         return call(() -> completedFuture(pinOf(parse(file).file())));
     }
 
+    /** The sizes of the journals that {@code kagami salvage produce} has written beside the file. */
+    CompletionStage<Map<Path, Long>> journalsOf(Located file) {
+        return call(() -> completedFuture(files.journals(parse(file))));
+    }
+
+    CompletableFuture<ByteBuffer> readJournal(Path journal, long position, int bytes) {
+        return call(() -> completedFuture(files.readJournal(journal, position, bytes)));
+    }
+
+    /** Leaves the journals to {@link #forget}. */
+    CompletionStage<Void> deleteOnly(Located file) {
+        return call(() -> {
+            files.deleteOnly(parse(file));
+            return completedFuture(null);
+        });
+    }
+
     /** Deletes a file whose records, and whose pin, a kept range has taken over. */
     CompletionStage<Void> forget(Located file) {
         return delete(parse(file));
@@ -151,7 +169,12 @@ final class NodeSavedRanges implements SavedRangeCalls, AutoCloseable {
 
     private CompletionStage<Boolean> releaseIfUnused(SavedRange range, String pin) {
         return cluster.isNamedElsewhere(pin, range.log(), range.file().toString())
-                .thenCompose(named -> named || store.all().stream().anyMatch(kept -> kept.pinned().filter(pinned -> pinned.pin().equals(pin)).isPresent()) ? completedFuture(false)
+                .thenCompose(named -> named
+                                || store.all().stream()
+                                        .anyMatch(kept -> kept.pinned()
+                                                .filter(pinned -> pinned.pin().equals(pin))
+                                                .isPresent())
+                        ? completedFuture(false)
                         : store.bucket().release(pin).thenApply(released -> true));
     }
 

@@ -1,10 +1,5 @@
 package io.kagami.broker.mirror.kept;
 
-import java.util.stream.Stream;
-import java.util.stream.Collectors;
-import java.util.Set;
-import io.kagami.log.core.BatchHeader;
-import io.kagami.protocol.platform.Platform;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.broker.metadata.Cluster;
@@ -19,11 +14,13 @@ import io.kagami.broker.mirror.kept.KeptCalls.End;
 import io.kagami.broker.partition.Partition;
 import io.kagami.log.LogView;
 import io.kagami.log.NotLocalException;
+import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.ports.KeptRange;
 import io.kagami.mirror.ports.KeptRange.Purpose;
 import io.kagami.mirror.ports.KeptRange.Tally;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.ledger.Salvaged;
+import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.KeptId;
 import io.kagami.protocol.records.PinnedRange;
@@ -37,8 +34,11 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -67,7 +67,8 @@ record RangeWriter(
     CompletableFuture<Optional<Salvaged>> keep(Partition log, Request wanted) {
         int epoch = log.leaderEpoch();
         LogView view = log.view();
-        long endOffset = log.mode() == Partition.Mode.WRITABLE ? log.watermarks(view).high() : view.endOffset();
+        long endOffset =
+                log.mode() == Partition.Mode.WRITABLE ? log.watermarks(view).high() : view.endOffset();
         Request request = new Request(
                 wanted.origin(),
                 wanted.purpose(),
@@ -77,9 +78,16 @@ record RangeWriter(
             return completedFuture(Optional.empty());
         }
         Batches batches = new Batches(
-                offset -> Batches.readLog(view, offset, endOffset), request.toOffset(), endOffset, view.removals().endOffset());
+                offset -> Batches.readLog(view, offset, endOffset),
+                request.toOffset(),
+                endOffset,
+                view.removals().endOffset());
         return CompletableFuture.supplyAsync(
-                        () -> continued(request, batches, !view.isLocalFrom(request.fromOffset()) || sizeOf(view, request) > GROWTH_BYTES_MAX)
+                        () -> continued(
+                                        request,
+                                        batches,
+                                        !view.isLocalFrom(request.fromOffset())
+                                                || sizeOf(view, request) > GROWTH_BYTES_MAX)
                                 .map(range -> fill(range, request, batches))
                                 .orElseGet(() -> begin(log, request, batches, new Seed(epoch, request.toOffset()))),
                         threads)
@@ -96,7 +104,8 @@ record RangeWriter(
                         () -> continued(request, batches, pinned.isPresent())
                                 .filter(range -> range.pinned().equals(pinned))
                                 .map(CompletableFuture::completedFuture)
-                                .orElseGet(() -> create(Platform.current().randomUuid(), request, pinned, Optional.empty())),
+                                .orElseGet(() ->
+                                        create(Platform.current().randomUuid(), request, pinned, Optional.empty())),
                         threads)
                 .thenCompose(range -> range)
                 .thenCompose(range -> fill(range, request, batches));
@@ -138,8 +147,7 @@ record RangeWriter(
     }
 
     /** The range has the replicas of its origin, and this node leads it if it is one of them. */
-    private CompletableFuture<KeptRange> create(
-            Uuid id, Request request, Optional<PinnedRange> pinned, Optional<Seed> seed) {
+    CompletableFuture<KeptRange> create(Uuid id, Request request, Optional<PinnedRange> pinned, Optional<Seed> seed) {
         ClusterImage image = cluster.image();
         long from = request.fromOffset();
         KeptRange range = new KeptRange(
@@ -179,13 +187,12 @@ record RangeWriter(
     /** It blocks. */
     private Optional<KeptRange> continued(Request request, Batches batches, boolean large) {
         Map<Boolean, List<KeptRange>> covering = store.of(request.origin()).stream()
-                .filter(range -> range.purpose().owner() == request.purpose().owner() && range.fromOffset() <= request.fromOffset())
+                .filter(range -> range.purpose().owner() == request.purpose().owner()
+                        && range.fromOffset() <= request.fromOffset())
                 .collect(Collectors.partitioningBy(range -> request.toOffset() <= range.toOffset()));
         Cause cause = request.purpose().cause();
         return Stream.concat(
-                        
-                        covering.get(true).stream()
-                                .filter(range -> standsFor(range, cause)),
+                        covering.get(true).stream().filter(range -> standsFor(range, cause)),
                         covering.get(false).stream()
                                 .filter(range -> range.cause() == cause
                                         && (request.fromOffset() <= range.toOffset() || SPARSE.contains(cause))
@@ -211,7 +218,8 @@ record RangeWriter(
             return !range.isEmpty() || range.pinned().isEmpty();
         }
         long lifetimeMs = purpose.lifetimeMs() < 0 ? Purpose.PURGE_LIFETIME_MS_MAX : purpose.lifetimeMs();
-        boolean old = Math.abs(clock.millis() - range.begunAtMs()) > Math.max(GROWTH_MS_MIN, lifetimeMs / GROWTH_DIVISOR);
+        boolean old =
+                Math.abs(clock.millis() - range.begunAtMs()) > Math.max(GROWTH_MS_MIN, lifetimeMs / GROWTH_DIVISOR);
         boolean full = purpose.bytesMax() >= 0 && range.tally().bytes() > purpose.bytesMax() / GROWTH_DIVISOR;
         return !large && !old && !full;
     }
@@ -262,7 +270,9 @@ record RangeWriter(
                         .map(now -> Salvaged.of(
                                 new KeptId(name, request.fromOffset(), Math.min(request.toOffset(), now.toOffset())),
                                 now.tally().bytes()
-                                        - (range.toOffset() <= request.fromOffset() ? range.tally().bytes() : 0))));
+                                        - (range.toOffset() <= request.fromOffset()
+                                                ? range.tally().bytes()
+                                                : 0))));
     }
 
     /** It blocks. */

@@ -173,7 +173,7 @@ class MirrorHandlerTest {
                 cluster,
                 unwatched -> unwatched,
                 "TEST",
-                new CommandTable.Handlers(handler, null, null, null, null, null, null, null),
+                new CommandTable.Handlers(handler, null, null, null, null, null, null, null, null),
                 null);
     }
 
@@ -319,8 +319,10 @@ class MirrorHandlerTest {
         assertThat(away.errorMessage()).contains("no broker answers");
         DescribeClusterMirrorsResponse described = (DescribeClusterMirrorsResponse)
                 ask(PrivateApi.DESCRIBE_CLUSTER_MIRRORS, new DescribeClusterMirrorsRequest(List.of("nope")));
-        assertThat(described.mirrors()).singleElement().satisfies(mirror -> assertThat(mirror.errorCode())
-                .isEqualTo(MirrorError.UNKNOWN_CLUSTER_MIRROR.code()));
+        assertThat(described.mirrors())
+                .singleElement()
+                .satisfies(
+                        mirror -> assertThat(mirror.errorCode()).isEqualTo(MirrorError.UNKNOWN_CLUSTER_MIRROR.code()));
     }
 
     @Test
