@@ -36,7 +36,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Saves the tails of stopped topics in salvage files on their partitions' leaders, or appends them to the topics. A request works for a bounded time, and the next one continues
+ * Saves the tails of stopped topics in kept ranges, or appends them to the topics. A request works for a bounded time, and the next one continues
  * from the stored offsets. Used on the mirror's loop only.
  */
 public final class TailSalvage {
@@ -139,7 +139,9 @@ public final class TailSalvage {
                 .filter(reading -> options.contains(Permit.APPEND) && hasUnsavedSchemas(reading))
                 .findFirst();
         return flow.each(
-                        all, PARTITIONS_AT_ONCE, reading -> registry.map(first -> completedFuture(held(reading, first)))
+                        all,
+                        PARTITIONS_AT_ONCE,
+                        reading -> registry.map(first -> completedFuture(held(reading, first)))
                                 .orElseGet(() -> save(reading, deadlineMs, options)))
                 .thenApply(progress -> {
                     Map<String, List<Progress>> byTopic = new TreeMap<>();

@@ -72,14 +72,17 @@ final class PushCommand implements Runnable {
                 ? completedFuture(null)
                 : access.differences().thenAccept(found -> found.forEach(operation::warn));
         compared.thenCompose(warned -> peers.flow()
-                        .each(request.topics(), PushPeers.TOPICS_AT_ONCE, name -> Flow.attempt(() -> runTopic(name))
-                                .exceptionally(failure -> PushResults.failed(name, failure))
-                                .thenAccept(result -> {
-                                    operation.add(result);
-                                    done++;
-                                    salvageReported |= result.causes().stream()
-                                            .anyMatch(cause -> cause.is(StatusCode.PUSH_SALVAGED));
-                                })))
+                        .each(
+                                request.topics(),
+                                PushPeers.TOPICS_AT_ONCE,
+                                name -> Flow.attempt(() -> runTopic(name))
+                                        .exceptionally(failure -> PushResults.failed(name, failure))
+                                        .thenAccept(result -> {
+                                            operation.add(result);
+                                            done++;
+                                            salvageReported |= result.causes().stream()
+                                                    .anyMatch(cause -> cause.is(StatusCode.PUSH_SALVAGED));
+                                        })))
                 .thenCompose(all -> warnOfEarlierSalvage())
                 .thenCompose(warned -> ends() || !peers.client().cluster().isReachable()
                         ? completedFuture(Optional.<Notice>empty())
@@ -113,7 +116,7 @@ final class PushCommand implements Runnable {
                         operation.warn(
                                 StatusCode.PUSH_SALVAGED_EARLIER.of(files).with("mirror", mirror.name()));
                     } else if (failure != null) {
-                        operation.warn("the ledger was not checked for the salvage files of earlier attempts: "
+                        operation.warn("the ledger was not checked for the kept records of earlier attempts: "
                                 + Texts.reason(failure));
                     }
                     return null;
@@ -126,8 +129,8 @@ final class PushCommand implements Runnable {
         Set<String> topics = Set.copyOf(request.topics());
         return mirror.ledger()
                 .refreshCount(mirror.name())
-                .thenCompose(
-                        refreshed -> mirror.ledger().countAll(mirror.name()).containsKey(kind.name())
+                .thenCompose(refreshed ->
+                        mirror.ledger().countAll(mirror.name()).containsKey(kind.name())
                                 ? mirror.ledger()
                                         .countUnacknowledged(entry -> entry.kind() == kind
                                                 && entry.mirror().equals(mirror.name())
@@ -270,9 +273,11 @@ final class PushCommand implements Runnable {
 
     private CompletableFuture<TopicResult> awaitConfigs(TopicResult result) {
         Push.Stage stage = ends() ? Push.Stage.ENDING : Push.Stage.PREPARING;
-        return peers.await(PushProgress.FENCE_MS + PushPeers.RETRY_MS, () -> mirror.pushed(result.topic())
-                        .filter(topic -> topic.push().stage() == stage)
-                        .isEmpty())
+        return peers.await(
+                        PushProgress.FENCE_MS + PushPeers.RETRY_MS,
+                        () -> mirror.pushed(result.topic())
+                                .filter(topic -> topic.push().stage() == stage)
+                                .isEmpty())
                 .thenApply(set ->
                         set ? result : PushResults.refused(result.topic(), stages.pending(result.topic(), stage)));
     }

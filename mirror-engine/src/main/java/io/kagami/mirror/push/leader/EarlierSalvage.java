@@ -9,8 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Finds in the ledger which of the other cluster's offsets any command has saved since a stop. The journal of {@code salvage produce} covers
- * only one node, so a record in the files of two nodes would be appended twice.
+ * Finds in the ledger which of the other cluster's offsets any command has saved since a stop. A repeated command then adds no second entry for them.
  *
  * <p>The other cluster can use an offset again. An entry's mark therefore identifies its file's last batch, and the entry counts only while that
  * cluster still has the batch, which shows that its log was not truncated within the file. Used on the mirror's loop, except {@link #mark}.
@@ -18,23 +17,16 @@ import java.util.concurrent.CompletableFuture;
 record EarlierSalvage(PushContext context, LogComparer.Pair pair, long stopId) {
     /**
      * @param files each covers all offsets from the requested one to {@code endOffset}; empty if none of them is saved
-     * @param changed the files with the requested offset whose last batch the other cluster has compacted or truncated
      * @param lastHash of the batch that precedes {@code endOffset}, or 0 if none of the files ends there
      */
-    record Span(long endOffset, List<LedgerEntry> files, List<LedgerEntry> changed, int lastHash) {
+    record Span(long endOffset, List<LedgerEntry> files, int lastHash) {
         static Span unsaved(long endOffset) {
-            return new Span(endOffset, List.of(), List.of(), 0);
+            return new Span(endOffset, List.of(), 0);
         }
 
-        /** What the ledger must add about a new file with these batches. */
-        String warning(List<BatchView> batches) {
-            return changed.stream()
-                    .filter(file -> batches.stream().anyMatch(batch -> batch.baseOffset() <= file.lastOffset()))
-                    .findFirst()
-                    .map(file -> "; it can repeat records of the file with offsets " + file.firstOffset() + " to "
-                            + file.lastOffset() + " on node " + file.salvaged().broker()
-                            + ", so produce both from the same directory")
-                    .orElse("");
+        /** Whether a kept range has got its records, and not only a file on one node. */
+        boolean isReplicated() {
+            return files.stream().anyMatch(entry -> entry.salvaged().keptId().isPresent());
         }
     }
 
@@ -77,19 +69,21 @@ record EarlierSalvage(PushContext context, LogComparer.Pair pair, long stopId) {
 
     private Span span(List<LedgerEntry> covering, List<Integer> hashes, long nextFile) {
         List<LedgerEntry> files = new ArrayList<>();
-        List<LedgerEntry> changed = new ArrayList<>();
+
         long end = nextFile;
         int lastHash = 0;
         for (int i = 0; i < covering.size(); i++) {
             LedgerEntry file = covering.get(i);
             int hash = hashes.get(i);
             boolean intact = hash != 0 && mark(hash) == file.mark();
-            (intact ? files : changed).add(file);
+            if (intact) {
+                files.add(file);
+            }
             if (intact && file.lastOffset() < end) {
                 end = file.lastOffset() + 1;
                 lastHash = hash;
             }
         }
-        return new Span(end, files, changed, lastHash);
+        return new Span(end, files, lastHash);
     }
 }

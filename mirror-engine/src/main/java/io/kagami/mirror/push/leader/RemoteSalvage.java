@@ -9,7 +9,6 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.ledger.LedgerEntry;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.PlainBatches;
-import io.kagami.protocol.records.SalvageName;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -17,7 +16,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** Saves committed batches that only the other cluster has in salvage files. It needs only the right to read there. */
+/** Saves committed batches that only the other cluster has in kept ranges. It needs only the right to read there. */
 record RemoteSalvage(PushContext context, MirrorPartition id) {
     /** Saves what one fetch returns of a stopped partition's tail, or skips what an earlier file has. On the mirror's loop. */
     CompletableFuture<TailStep> tail(TailRange range) {
@@ -49,7 +48,7 @@ record RemoteSalvage(PushContext context, MirrorPartition id) {
                                 comparedHash.set(lastHash.getAsInt());
                                 return completedFuture(null);
                             }
-                            return keepTail(batches, earlier, span).thenAccept(kept::set);
+                            return keepTail(batches, earlier).thenAccept(kept::set);
                         })
                 .thenApply(result ->
                         kept.get() != null ? kept.get() : new TailStep(result.nextOffset(), 0, comparedHash.get()));
@@ -63,14 +62,13 @@ record RemoteSalvage(PushContext context, MirrorPartition id) {
                                 open.producerId() == batch.producerId() && open.firstOffset() <= batch.baseOffset());
     }
 
-    private CompletionStage<TailStep> keepTail(
-            List<BatchView> batches, EarlierSalvage earlier, EarlierSalvage.Span span) {
+    private CompletionStage<TailStep> keepTail(List<BatchView> batches, EarlierSalvage earlier) {
         int hash = context.comparer().hash(batches.get(batches.size() - 1));
         return keep(
                         batches,
                         LedgerEntry.Kind.TAIL_SALVAGED,
                         earlier.mark(hash),
-                        "saved committed records that the source has and this cluster lacks" + span.warning(batches))
+                        "saved committed records that the source has and this cluster lacks")
                 .thenApply(entry -> new TailStep(entry.lastOffset() + 1, records(batches), hash));
     }
 
@@ -87,7 +85,7 @@ record RemoteSalvage(PushContext context, MirrorPartition id) {
         batches.forEach(batch -> bytes.put(PlainBatches.committed(batch)));
         long first = batches.get(0).baseOffset();
         long last = batches.get(batches.size() - 1).lastOffset();
-        
+
         return context.mirror()
                 .local()
                 .keepTail(id, kind == LedgerEntry.Kind.TAIL_BACKUP, first, last + 1, bytes.flip())

@@ -276,7 +276,10 @@ final class TargetSurvey {
         });
     }
 
-    /** History that this cluster has deleted and batches that are already saved get files of their own, because an operator must not produce them again. */
+    /**
+     * History that this cluster has deleted gets entries of its own, because an operator must not produce it again. A batch that is already saved
+     * gets a backup, unless a replicated range is known to have it: its file may be lost, and the target may have used its offset again.
+     */
     CompletableFuture<BackupStep> salvage(long from, Predicate<BatchView> saved) {
         return history().thenCompose(history -> {
             long shared = history.known().confirmedOffset();
@@ -291,18 +294,8 @@ final class TargetSurvey {
                     ? save(earlier, from, EarlierSalvage.Span.unsaved(historyEnd), true, saved)
                     : earlier.next(from, log.endOffset())
                             .thenCompose(span -> save(
-                                    earlier,
-                                    from,
-                                    span,
-                                    false,
-                                    span.files().stream().allMatch(this::isOwnAttempt) ? saved : batch -> true));
+                                    earlier, from, span, false, span.files().isEmpty() ? saved : batch -> true));
         });
-    }
-
-    /** A repeat on the same node needs no backup. It writes the same file again, or one that shares that file's journal. */
-    private boolean isOwnAttempt(LedgerEntry file) {
-        return file.kind() == LedgerEntry.Kind.TARGET_SALVAGED
-                && file.salvaged().broker() == context.mirror().leadership().leader(id);
     }
 
     /** @param expired whether the range is history that this cluster has deleted */
@@ -318,7 +311,9 @@ final class TargetSurvey {
         AtomicLong savedEnd = new AtomicLong();
         CompletableFuture<Result> step = context.comparer()
                 .step(earlier.pair(), from, span.endOffset(), LogComparer.FETCH_BYTES, (batches, lastHash) -> {
-                    List<BatchView> again = batches.stream().filter(saved).toList();
+                    List<BatchView> again = span.isReplicated()
+                            ? List.of()
+                            : batches.stream().filter(saved).toList();
                     List<BatchView> unsaved =
                             batches.stream().filter(saved.negate()).toList();
                     backedUp.set(RemoteSalvage.records(again));
@@ -331,10 +326,9 @@ final class TargetSurvey {
                                     again,
                                     LedgerEntry.Kind.TAIL_BACKUP,
                                     mark,
-                                    "a second copy of the target's salvaged records",
-                                    "")
+                                    "a second copy of the target's salvaged records")
                             .thenAcceptBoth(
-                                    keep(unsaved, LedgerEntry.Kind.TARGET_SALVAGED, mark, what, span.warning(unsaved)),
+                                    keep(unsaved, LedgerEntry.Kind.TARGET_SALVAGED, mark, what),
                                     (backup, salvaged) -> {});
                 });
         return step.thenApply(result -> new BackupStep(
@@ -357,16 +351,12 @@ final class TargetSurvey {
 
     /** On a reader thread. */
     private CompletionStage<LedgerEntry> keep(
-            List<BatchView> batches,
-            LedgerEntry.Kind kind,
-            ToLongFunction<BatchView> marks,
-            String what,
-            String warning) {
+            List<BatchView> batches, LedgerEntry.Kind kind, ToLongFunction<BatchView> marks, String what) {
         if (batches.isEmpty()) {
             return completedFuture(null);
         }
         long mark = marks.applyAsLong(batches.get(batches.size() - 1));
         return new RemoteSalvage(context, id)
-                .keep(batches, kind, mark, "saved " + what + ", before its topic is recreated" + warning);
+                .keep(batches, kind, mark, "saved " + what + ", before its topic is recreated");
     }
 }
